@@ -392,7 +392,35 @@ der_entry() {
 	assert_output --partial 'the certificate is revoked'
 }
 
-@test "a running connect applies a renewal, keeps its files if they become unusable, and reports no unreachable host" {
+@test "connect accepts a host under an IP address or a wildcard of its certificate, and ignores the clients' list" {
+	make_company n1
+	issue n1 hosts-ca /O=company "$(for_host n1),IP:10.1.2.3,DNS:*.KV"
+	mount n1 n1
+	add_client shop clients-ca /CN=shop
+	list_of clients-ca >>shop/certs/clients.pem
+	start_host n1
+	for name in 10.1.2.3 kv a_1.kv; do
+		FAULTLINE_SETTING_HOST="$name $(address_of n1)" run -0 as_client shop put a 1
+		assert_output ''
+	done
+	for name in 10.1.2.4 akv a.b.kv; do
+		FAULTLINE_SETTING_HOST="$name $(address_of n1)" patience=1 run ! as_client shop get a
+		assert_output --partial 'issued to another name'
+	done
+}
+
+@test "netfault as a client refuses wrong options and missing files, and leaves no socket" {
+	client=(netfault --certificate-name client --certificate absent.pem --listen unix:socket)
+	run -2 "${client[@]}"
+	assert_output --partial 'one --peer NAME=tls:HOST:PORT'
+	run -2 "${client[@]}" --peer "n1=tls:$(address_of n1):1" --loss 0.1
+	assert_output --partial '--loss do not go together'
+	run -2 "${client[@]}" --peer "n1=tls:$(address_of n1):1"
+	assert_output --partial "cannot read 'absent.pem'"
+	[ ! -e socket ]
+}
+
+@test "a running connect applies a renewal, keeps usable files and revocations, and reports no unreachable host" {
 	make_company n1
 	add_client shop clients-ca /CN=shop
 	add_client stranger hosts-ca /CN=shop
@@ -412,6 +440,15 @@ der_entry() {
 	head -c 500 valid.pem >shop/certs/own.pem
 	kv -s "$servers" -t "${patience}s" get a
 	eventually grep -q 'a changed TLS file is not used' errors
+	cp valid.pem shop/certs/own.pem
+	revoke n1
+	list_of hosts-ca | openssl crl -outform der | cat pki/hosts-ca.crt - >shop/certs/hosts.pem
+	kv -s "$servers" -t "${patience}s" get a
+	eventually grep -q 'it has binary data' errors
+	list_of hosts-ca | cat pki/hosts-ca.crt - >shop/certs/hosts.pem
+	run ! kv -s "$servers" -t 1s get a
+	cp pki/hosts-ca.crt shop/certs/hosts.pem
+	run ! kv -s "$servers" -t 1s get a
 }
 
 @test "connect uses the named files, and trusts an intermediate authority alone" {

@@ -45,7 +45,7 @@ struct renewal {
 /* True if the files have had the same stamp since the previous attempt. */
 static bool is_steady(struct attempt *a)
 {
-	const uint64_t stamp = tls_files_stamp(tls_summary(a->former)->file, a->files);
+	const uint64_t stamp = tls_files_stamp(a->options, a->files);
 
 	if (stamp == a->group->stamp)
 		return true;

@@ -157,8 +157,8 @@ static struct {
 	const struct net_options *options;
 	struct address local, remote;
 	int listener;
-	struct tls_credentials *credentials;    /* NULL until the files have been usable */
-	uint64_t stamp;                         /* of the files, before they were last read */
+	struct tls_credentials *credentials;
+	uint64_t stamp;                 /* of the files, before they were last read */
 } client;
 
 static void on_stop(int number)
@@ -174,23 +174,27 @@ static void handle_stops(void (*handler)(int))
 	signal(SIGHUP, handler);
 }
 
-static void update_credentials(void)
+/* Returns false and appends to `why` if the files have changed, and are unusable. */
+static bool update_credentials(struct buf *why)
 {
-	const uint64_t stamp = client.credentials ? tls_files_stamp(tls_summary(client.credentials)->file, TLS_ALL_FILES) : 0;
+	const struct net_tls *o = &client.options->real_time.tls;
+	const uint64_t stamp = tls_files_stamp(o, TLS_ALL_FILES);
 	struct tls_credentials *loaded;
-	struct buf why = { 0 };
+	struct buf logged = { 0 };
 
-	if (client.credentials && stamp == client.stamp)
-		return;
+	if (stamp == client.stamp)
+		return true;
 	client.stamp = stamp;
-	loaded = tls_credentials_load_client(&client.options->real_time.tls, &why);
-	if (loaded) {
-		tls_credentials_release(client.credentials);
-		client.credentials = loaded;
-	} else {
-		warn("%s%.*s", client.credentials ? "a changed TLS file is not used: " : "", (int)why.len, why.at);
-	}
-	buf_release(&why);
+	loaded = tls_credentials_load_client(o, client.credentials, why);
+	if (!loaded)
+		return false;
+	/* The check before the start has logged the first flaws. */
+	if (client.credentials)
+		flaws_log(&tls_summary(loaded)->flaws, &logged);
+	buf_release(&logged);
+	tls_credentials_release(client.credentials);
+	client.credentials = loaded;
+	return true;
 }
 
 static void start_connection(int local)
@@ -211,31 +215,45 @@ static void start_connection(int local)
 	_exit(EXIT_DONE);
 }
 
-void tls_client_run(const struct net_options *o)
+static void open_listener(const struct net_options *o)
 {
 	const char *why;
 
-	client.options = o;
-	if (tls_unavailable())
-		die(EXIT_SYSTEM, "%s", tls_unavailable());
+	if (o->real_time.listens != 1 || o->topology.peers != 1 ||
+	    address_parse_tls(&client.remote, o->topology.peer->address, &why) || !client.remote.is_tls)
+		die_usage("a client needs one --listen unix:PATH and one --peer NAME=tls:HOST:PORT");
 	if (address_parse(&client.local, o->real_time.listen->address, &why))
 		die_usage("--listen '%s': %s", o->real_time.listen->address, why);
-	if (!client.local.is_unix || address_parse_tls(&client.remote, o->topology.peer->address, &why) || !client.remote.is_tls)
-		die_usage("a client needs --listen unix:PATH and --peer NAME=tls:HOST:PORT");
+	if (!client.local.is_unix)
+		die_usage("--listen '%s': a client listens only at a Unix socket", client.local.text);
 	client.listener = address_listen(&client.local, &why);
 	if (client.listener < 0)
 		die(EXIT_SYSTEM, "cannot listen at '%s': %s", client.local.text, strerror(errno));
+}
+
+/* The socket exists before the slow first load, because `connect` waits for it. */
+void tls_client_run(const struct net_options *o)
+{
+	struct buf why = { 0 };
+
+	client.options = o;
+	open_listener(o);
 	handle_stops(on_stop);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGCHLD, SIG_IGN);
+	if (!update_credentials(&why)) {
+		unlink(client.local.path);
+		die(tls_unavailable() ? EXIT_SYSTEM : EXIT_USAGE, "%.*s", (int)why.len, why.at);
+	}
 	for (;;) {
 		const int local = await(client.listener, POLLIN, -1) ? accept4(client.listener, NULL, NULL, SOCK_NONBLOCK) : -1;
 
 		if (local < 0)
 			continue;
-		update_credentials();
-		if (client.credentials)
-			start_connection(local);
+		why.len = 0;
+		if (!update_credentials(&why))
+			warn("a changed TLS file is not used: %.*s", (int)why.len, why.at);
+		start_connection(local);
 		close(local);
 	}
 }

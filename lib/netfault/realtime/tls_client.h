@@ -9,7 +9,7 @@
 
 #include "lib/netfault/kit/settings.h"
 
-/* Uses the only listener and the only peer of the options.  It runs until a signal arrives. */
+/* The options must have one listener and one peer.  It runs until a signal arrives. */
 _Noreturn void tls_client_run(const struct net_options *);
 
 #endif

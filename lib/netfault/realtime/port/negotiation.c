@@ -160,8 +160,6 @@ void negotiations_open(struct negotiations *all, uv_loop_t *loop, const struct n
 	*all = (struct negotiations){ .loop = loop };
 	if (!o->path[NET_TLS_CERTIFICATE])
 		return;
-	if (tls_is_client(o->name))
-		die_usage("--certificate-name '%s' is for a client: use it only with its files, and optionally one --listen and one --peer", o->name);
 	all->credentials = must_load(o);
 	handshaker_start(&all->handshaker, loop, on_steps_done, all);
 }

@@ -16,7 +16,7 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *options, unsi
 	return NULL;
 }
 
-struct tls_credentials *tls_credentials_load_client(const struct net_tls *options, struct buf *why)
+struct tls_credentials *tls_credentials_load_client(const struct net_tls *options, const struct tls_credentials *former, struct buf *why)
 {
 	return tls_credentials_load(options, 0, NULL, why);
 }

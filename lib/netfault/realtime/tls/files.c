@@ -123,18 +123,20 @@ bool tls_files_equal(const struct tls_file a[NET_TLS_FILES], const struct tls_fi
 	return true;
 }
 
-uint64_t tls_files_stamp(const struct tls_file file[NET_TLS_FILES], unsigned set)
+uint64_t tls_files_stamp(const struct net_tls *o, unsigned set)
 {
 	uint64_t stamp = set;
 
 	for (enum net_tls_file f = 0; f < NET_TLS_FILES; f++) {
+		char *path = choose_path(o, f);
 		struct stat s;
 
-		if (set & 1U << f && !stat(file[f].path, &s)) {
+		if (set & 1U << f && !stat(path, &s)) {
 			const uint64_t fields[] = { s.st_ino, (uint64_t)s.st_size, (uint64_t)s.st_ctim.tv_sec, (uint64_t)s.st_ctim.tv_nsec };
 
 			stamp = tls_tag(stamp, fields, sizeof(fields));
 		}
+		free(path);
 	}
 	return stamp;
 }

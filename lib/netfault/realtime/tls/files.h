@@ -29,6 +29,6 @@ bool tls_files_can_parse(const struct tls_file file[NET_TLS_FILES], struct buf *
 void tls_files_release(struct tls_file[NET_TLS_FILES]);
 bool tls_files_equal(const struct tls_file[NET_TLS_FILES], const struct tls_file[NET_TLS_FILES]);
 /* Returns a number that changes when a file in the set is written or replaced.  It follows symbolic links. */
-uint64_t tls_files_stamp(const struct tls_file[NET_TLS_FILES], unsigned set);
+uint64_t tls_files_stamp(const struct net_tls *, unsigned set);
 
 #endif

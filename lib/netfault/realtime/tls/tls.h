@@ -52,7 +52,7 @@ static inline bool tls_is_client(const char *name)
 struct tls_credentials *tls_credentials_load(const struct net_tls *, unsigned set, const struct tls_credentials *former,
 					     struct buf *why);
 /* The same for a client that is about to connect.  It omits the clients' authority and the search for flaws. */
-struct tls_credentials *tls_credentials_load_client(const struct net_tls *, struct buf *why);
+struct tls_credentials *tls_credentials_load_client(const struct net_tls *, const struct tls_credentials *former, struct buf *why);
 /* These two count references, on one thread only.  The second accepts NULL. */
 struct tls_credentials *tls_credentials_retain(struct tls_credentials *);
 void tls_credentials_release(struct tls_credentials *);

@@ -105,22 +105,24 @@ static bool parse_certificate(struct tls_credentials *c, struct buf *why)
 	return c->own;
 }
 
+/* A client does not use the lists of its own authority. */
 static bool parse_authority(struct tls_credentials *c, enum tls_authority a, struct buf *why)
 {
 	const struct tls_file *file = &c->summary.file[tls_file_of(a)];
 
 	authority_init(&c->authority[a], file->path, pem_parse_certificates(file, &c->summary.flaws, why));
-	return c->authority[a].all && lists_read(&c->authority[a], file, &c->summary.revocations[a], &c->summary.flaws, why);
+	if (!c->authority[a].all)
+		return false;
+	return (c->is_client && a == TLS_CLIENTS) || lists_read(&c->authority[a], file, &c->summary.revocations[a], &c->summary.flaws, why);
 }
 
-/* The check of a client's files needs no revocations. */
-static bool parse_files(struct tls_credentials *c, const char *name, struct buf *why)
+static bool parse_files(struct tls_credentials *c, struct buf *why)
 {
 	struct tls_summary *s = &c->summary;
 
 	if (!parse_certificate(c, why) || !parse_authority(c, TLS_HOSTS, why) || !parse_authority(c, TLS_CLIENTS, why))
 		return false;
-	if (tls_is_client(name))
+	if (c->is_client)
 		return true;
 	if (strcmp(s->file[NET_TLS_HOSTS].text.at, s->file[NET_TLS_CLIENTS].text.at) != 0)
 		warn_of_revoked_names(&s->file[NET_TLS_HOSTS], &s->flaws);
@@ -171,23 +173,24 @@ static void keep_revocations(struct tls_credentials *c, const struct tls_credent
 /* --- The credentials --- */
 
 /* OpenSSL makes several copies of a revocation list while it decodes the text, so a renewal and a reload take turns. */
-static bool parse_in_turn(struct tls_credentials *c, const char *name, struct buf *why)
+static bool parse_in_turn(struct tls_credentials *c, struct buf *why)
 {
 	static pthread_mutex_t parsing = PTHREAD_MUTEX_INITIALIZER;
 	bool is_usable;
 
 	pthread_mutex_lock(&parsing);
-	is_usable = tls_files_can_parse(c->summary.file, why) && parse_files(c, name, why) && create_context(c, why);
+	is_usable = tls_files_can_parse(c->summary.file, why) && parse_files(c, why) && create_context(c, why);
 	allocator_trim();
 	pthread_mutex_unlock(&parsing);
 	return is_usable;
 }
 
-static struct tls_credentials *credentials_new(void)
+static struct tls_credentials *credentials_new(const struct net_tls *o)
 {
 	struct tls_credentials *c = must_calloc(1, sizeof(*c));
 
 	c->references = 1;
+	c->is_client = tls_is_client(o->name);
 	/* An exit handler would free the library under the thread that runs the handshakes. */
 	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
 	return c;
@@ -196,9 +199,9 @@ static struct tls_credentials *credentials_new(void)
 struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned set, const struct tls_credentials *former,
 					     struct buf *why)
 {
-	struct tls_credentials *c = credentials_new();
+	struct tls_credentials *c = credentials_new(o);
 	const bool is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) &&
-			       parse_in_turn(c, o->name, why);
+			       parse_in_turn(c, why);
 
 	for (enum tls_authority a = 0; is_usable && former && a < TLS_AUTHORITIES; a++)
 		keep_revocations(c, former, a);
@@ -208,14 +211,16 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned s
 	return NULL;
 }
 
-struct tls_credentials *tls_credentials_load_client(const struct net_tls *o, struct buf *why)
+struct tls_credentials *tls_credentials_load_client(const struct net_tls *o, const struct tls_credentials *former, struct buf *why)
 {
 	static const struct tls_file empty[NET_TLS_FILES];
-	struct tls_credentials *c = credentials_new();
+	struct tls_credentials *c = credentials_new(o);
 
 	if (tls_files_read(c->summary.file, o, TLS_ALL_FILES & ~(1U << NET_TLS_CLIENTS), empty, why) && parse_certificate(c, why) &&
 	    parse_authority(c, TLS_HOSTS, why) && create_context(c, why)) {
 		revocations_finish(&c->summary.revocations[TLS_HOSTS]);
+		if (former)
+			keep_revocations(c, former, TLS_HOSTS);
 		return c;
 	}
 	tls_credentials_release(c);

@@ -10,6 +10,7 @@
 struct tls_credentials {
 	struct tls_summary summary;
 	size_t references;
+	bool is_client;
 	SSL_CTX *context;
 	STACK_OF(X509) *own;            /* the certificate's file */
 	struct authority authority[TLS_AUTHORITIES];

@@ -173,3 +173,19 @@ bool holder_has_name(const X509 *certificate, const char *name)
 	GENERAL_NAMES_free(others);
 	return found;
 }
+
+static bool has_literal_name(X509 *certificate, const char *prefix, const char *name)
+{
+	char joined[WIRE_NAME_BYTES_MAX + sizeof("*.")];
+
+	snprintf(joined, sizeof(joined), "%s%s", prefix, name);
+	return X509_check_host(certificate, joined, 0, X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1;
+}
+
+bool holder_serves_name(X509 *certificate, const char *name)
+{
+	const char *domain = strchr(name, '.');
+
+	return has_literal_name(certificate, "", name) || has_literal_name(certificate, "*.", name) ||
+	       (domain && has_literal_name(certificate, "*", domain)) || X509_check_ip_asc(certificate, name, 0) == 1;
+}

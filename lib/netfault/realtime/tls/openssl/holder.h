@@ -16,5 +16,7 @@ uint64_t issuer_key_tag(const X509 *issuer);
 uint64_t issuer_name_tag(const X509_NAME *);
 uint64_t serial_tag(uint64_t issuer_tag, const ASN1_INTEGER *serial);
 uint64_t serial_tag_by_name(const X509 *);
+/* A client's test of a server, which accepts what socat does: also an IP address, and *.DOMAIN for the domain itself. */
+bool holder_serves_name(X509 *certificate, const char *name);
 
 #endif

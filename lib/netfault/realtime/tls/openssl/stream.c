@@ -64,9 +64,11 @@ static bool start(struct tls_stream *s)
 		return true;
 	}
 	SSL_set_connect_state(s->ssl);
+	/* A proxy may route by SNI. */
+	if (!SSL_set_tlsext_host_name(s->ssl, s->server))
+		return false;
 	SSL_set_hostflags(s->ssl, X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT);
-	/* A proxy between the hosts may route by SNI. */
-	return SSL_set_tlsext_host_name(s->ssl, s->server) && X509_VERIFY_PARAM_set1_host(SSL_get0_param(s->ssl), s->server, 0);
+	return s->credentials->is_client || X509_VERIFY_PARAM_set1_host(SSL_get0_param(s->ssl), s->server, 0);
 }
 
 int tls_stream_verify(X509_STORE_CTX *check, void *unused)
@@ -74,7 +76,12 @@ int tls_stream_verify(X509_STORE_CTX *check, void *unused)
 	const struct tls_stream *s = SSL_get_app_data(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
 
 	(void)unused;
-	return s->credentials && authority_verify_prepared(&s->credentials->authority[s->authority], check);
+	if (!s->credentials || !authority_verify_prepared(&s->credentials->authority[s->authority], check))
+		return false;
+	if (!s->credentials->is_client || holder_serves_name(X509_STORE_CTX_get0_cert(check), s->server))
+		return true;
+	X509_STORE_CTX_set_error(check, X509_V_ERR_HOSTNAME_MISMATCH);
+	return false;
 }
 
 static const char *describe_verification(const struct tls_stream *s, long result)
