@@ -215,6 +215,45 @@ renew_with() {
 	renew_with 3 clients-ca team
 }
 
+@test "an authority below a revoked intermediate stays revoked as an anchor, unless that intermediate was reissued" {
+	revoke_intermediate root clients-ca
+	issue lower clients-ca /CN=lower "$is_authority"
+	add_client bob lower /CN=bob
+	renew_with 1 lower team
+	issue clients-ca root /CN=clients-ca "$is_authority"
+	cat pki/{root,clients-ca,lower}.crt >n1/clients.crt
+	eventually has_renewals 2
+	cp pki/lower.crt n1/clients.crt
+	eventually has_renewals 3
+	serves "$clients_port" 1 bob
+}
+
+@test "a revoked intermediate does not revoke its serial number under another root of the same name" {
+	revoke_intermediate root
+	new_root twin root
+	for _ in 1 2; do issue team twin /CN=team "$is_authority"; done
+	assert_equal "$(openssl x509 -noout -serial -in pki/team.crt)" "$(openssl x509 -noout -serial -in pki/clients-ca.crt)"
+	add_client member team /CN=member
+	renew_with 1 clients-ca twin
+}
+
+@test "a reload closes the connections whose former anchor its root has revoked" {
+	make_company n1
+	add_client bob clients-ca /CN=bob
+	sed -i '/^certificate\|-authority/d' n1/host
+	mkdir n1/certs
+	cat n1/tls/tls.{key,crt} >n1/certs/own.pem
+	cp pki/hosts-ca.crt n1/certs/hosts.pem
+	cp pki/clients-ca.crt n1/certs/clients.pem
+	start_host n1
+	start_pool
+	assert_pool 1 open early bob "$clients_port" 1
+	revoke clients-ca
+	list_of root | cat pki/root.crt - >n1/certs/clients.pem
+	reload n1
+	assert_pool 0 served early
+}
+
 # der TAG HEX...: prints one element of DER in hexadecimal.
 der() {
 	local body

@@ -9,7 +9,7 @@
 static struct tls_credentials *load_credentials(const struct ports *ports, struct buf *why)
 {
 	const struct tls_credentials *current = ports->negotiations.credentials;
-	struct tls_credentials *loaded = tls_credentials_load(&ports->run->options->real_time.tls, TLS_ALL_FILES, NULL, why);
+	struct tls_credentials *loaded = tls_credentials_load(&ports->run->options->real_time.tls, TLS_ALL_FILES, current, why);
 	const enum flaw_kind least = ports->peers.first ? FLAW_PEERS : FLAW_DATES;
 	const struct flaw *defect;
 

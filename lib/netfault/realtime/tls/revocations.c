@@ -122,6 +122,12 @@ void revocations_add_serial(struct revocations *list, uint64_t tag)
 	list->serial[list->serials++] = tag;
 }
 
+void revocations_add_anchor(struct revocations *list, uint64_t tag)
+{
+	MUST_RESERVE(list->anchor, list->anchor_room, list->anchors + 1);
+	list->anchor[list->anchors++] = tag;
+}
+
 static int by_name(const void *left, const void *right)
 {
 	const struct revoked_name *a = left, *b = right;
@@ -230,6 +236,15 @@ void revocations_release(struct revocations *list)
 	free(list->kept);
 	free(list->name);
 	free(list->serial);
+	free(list->anchor);
+}
+
+static bool has_anchor(const struct revocations *list, uint64_t tag)
+{
+	for (size_t i = 0; i < list->anchors; i++)
+		if (list->anchor[i] == tag)
+			return true;
+	return false;
 }
 
 static bool covers_name(const struct revocations *list, const struct tls_identity *holder, size_t index)
@@ -253,7 +268,7 @@ bool revocations_cover(const struct revocations *list, const struct tls_identity
 			if (covers_name(list, holder, i))
 				return true;
 		for (size_t i = 0; i < 2 * (size_t)TLS_CHAIN_MAX && holder->serial_tag[i]; i++)
-			if (has_serial(list, holder->serial_tag[i]))
+			if (has_serial(list, holder->serial_tag[i]) || has_anchor(list, holder->serial_tag[i]))
 				return true;
 	}
 	return false;

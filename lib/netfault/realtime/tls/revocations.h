@@ -11,7 +11,7 @@
  *
  * A *tag* is a 64-bit hash.  A connection keeps the tags of its certificate, so that a later revocation can find it.
  *
- * Invariant: both arrays are sorted by tag, and a certificate must satisfy each line with one of its names.
+ * Invariant: the names and serial numbers are sorted by tag, and a certificate must satisfy each line with one of its names.
  */
 #ifndef NETFAULT_REALTIME_TLS_REVOCATIONS_H
 #define NETFAULT_REALTIME_TLS_REVOCATIONS_H
@@ -27,7 +27,7 @@ struct tls_identity {
 	bool is_common_name;                    /* the case of `name` matters, and its tag is the first */
 	unsigned char key_hash[TLS_KEY_HASH_BYTES];
 	uint64_t name_tag[TLS_NAMES_MAX];       /* of each name that a `revoked` line can match */
-	uint64_t serial_tag[2 * TLS_CHAIN_MAX]; /* of each certificate in the chain, with its issuer's name and with its issuer's key */
+	uint64_t serial_tag[2 * TLS_CHAIN_MAX]; /* of each certificate in the chain, with its issuer's name, and with that key or as the anchor */
 };
 
 struct revoked_name {
@@ -41,6 +41,8 @@ struct revocations {
 	size_t names, name_room;
 	uint64_t *serial;
 	size_t serials, serial_room;
+	uint64_t *anchor;               /* follow from the serial numbers, so they are not counted, compared or kept */
+	size_t anchors, anchor_room;
 	uint32_t names_checksum, serials_checksum;      /* 0 only for an empty array */
 	struct revocations *kept;       /* those that only earlier versions of the file had, or NULL */
 };
@@ -58,7 +60,8 @@ uint64_t tls_name_tag(const char *name);
 /* Adds the `revoked` lines of a text.  Returns NULL, or what is wrong with line *line_number. */
 const char *revocations_parse(struct revocations *, struct wire_text, size_t *line_number);
 void revocations_add_serial(struct revocations *, uint64_t tag);
-/* Call after the last addition. */
+void revocations_add_anchor(struct revocations *, uint64_t tag);
+/* Call after the last name and serial number. */
 void revocations_finish(struct revocations *);
 /* Keeps in force what `former` revokes.  Call it after revocations_finish. */
 void revocations_keep(struct revocations *, const struct revocations *former);

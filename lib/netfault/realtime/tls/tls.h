@@ -46,8 +46,8 @@ static inline bool tls_is_client(const char *name)
 }
 
 /*
- * Reads the files in `set`, and takes the others from `former`, whose revocations stay in force.  Returns NULL and appends to `why`
- * if the files are unusable.  It may run on any thread.
+ * Reads the files in `set`, and takes the others from `former`.  Its revocations stay in force, unless all files are read.
+ * Returns NULL and appends to `why` if the files are unusable.  It may run on any thread.
  */
 struct tls_credentials *tls_credentials_load(const struct net_tls *, unsigned set, const struct tls_credentials *former,
 					     struct buf *why);

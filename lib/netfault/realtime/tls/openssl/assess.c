@@ -129,7 +129,7 @@ static void assess_clients_authority(struct tls_credentials *c)
 	bool any_is_revoked = false;
 
 	for (int i = sk_X509_num(usable) - 1; i >= 0; i--) {
-		const struct tls_identity anchor = { .serial_tag = { serial_tag_by_name(sk_X509_value(usable, i)) } };
+		const struct tls_identity anchor = { .serial_tag = { anchor_tag(sk_X509_value(usable, i)) } };
 		const bool is_revoked = revocations_cover(&c->summary.revocations[TLS_CLIENTS], &anchor);
 
 		any_is_revoked |= is_revoked;

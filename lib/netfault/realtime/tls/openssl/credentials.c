@@ -2,7 +2,6 @@
 #include "lib/netfault/realtime/tls/openssl/credentials.h"
 #include "lib/base/err.h"
 #include "lib/base/os/allocator.h"
-#include "lib/netfault/realtime/tls/openssl/holder.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -127,47 +126,23 @@ static bool parse_files(struct tls_credentials *c, struct buf *why)
 	if (strcmp(s->file[NET_TLS_HOSTS].text.at, s->file[NET_TLS_CLIENTS].text.at) != 0)
 		warn_of_revoked_names(&s->file[NET_TLS_HOSTS], &s->flaws);
 	warn_of_revoked_names(&s->file[NET_TLS_CERTIFICATE], &s->flaws);
-	if (!parse_revoked_names(&s->file[NET_TLS_CLIENTS], &s->revocations[TLS_CLIENTS], why))
-		return false;
-	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++)
-		revocations_finish(&s->revocations[a]);
-	return true;
+	return parse_revoked_names(&s->file[NET_TLS_CLIENTS], &s->revocations[TLS_CLIENTS], why);
 }
 
-static STACK_OF(X509) *collect_issuers(const struct tls_credentials *c, enum tls_authority a)
+/* `former` may be NULL.  Even after a reload, an open connection may have one of its certificates as the anchor. */
+static void complete_revocations(struct tls_credentials *c, enum tls_authority a, const struct tls_credentials *former, bool keeps)
 {
 	const int flags = X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP;
-	STACK_OF(X509) *issuers = sk_X509_new_null();
-
-	if (!issuers || !X509_add_certs(issuers, c->former_issuers[a], flags) || !X509_add_certs(issuers, c->authority[a].all, flags))
-		die_of_memory(sizeof(void *));
-	return issuers;
-}
-
-/* A chain that ends at a new anchor lacks the key of the former authority that has revoked that anchor. */
-static void keep_revocations(struct tls_credentials *c, const struct tls_credentials *former, enum tls_authority a)
-{
-	STACK_OF(X509) *anchors = c->authority[a].anchors, *issuers = collect_issuers(former, a);
 	struct revocations *revocations = &c->summary.revocations[a];
 
-	c->former_issuers[a] = issuers;
-	revocations_keep(revocations, &former->summary.revocations[a]);
-	for (int i = 0; i < sk_X509_num(anchors); i++) {
-		X509 *anchor = sk_X509_value(anchors, i);
-		const struct tls_identity by_name = { .serial_tag = { serial_tag_by_name(anchor) } };
-
-		if (X509_self_signed(anchor, 0) == 1 || revocations_cover(revocations, &by_name))
-			continue;
-		for (int k = 0; k < sk_X509_num(issuers); k++) {
-			X509 *issuer = sk_X509_value(issuers, k);
-			const struct tls_identity by_key = { .serial_tag = { serial_tag(issuer_key_tag(issuer), X509_get0_serialNumber(anchor)) } };
-
-			if (authority_has_issued(issuer, anchor) && revocations_cover(&former->summary.revocations[a], &by_key)) {
-				revocations_add_serial(revocations->kept, by_name.serial_tag[0]);
-				revocations_finish(revocations->kept);
-			}
-		}
-	}
+	c->known[a] = sk_X509_new_null();
+	if (!c->known[a] || !X509_add_certs(c->known[a], c->authority[a].all, flags) ||
+	    (former && !X509_add_certs(c->known[a], former->known[a], flags)))
+		die_of_memory(sizeof(void *));
+	revocations_finish(revocations);
+	if (former && keeps)
+		revocations_keep(revocations, &former->summary.revocations[a]);
+	lists_revoke_anchors(c->known[a], revocations);
 }
 
 /* --- The credentials --- */
@@ -203,8 +178,8 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned s
 	const bool is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) &&
 			       parse_in_turn(c, why);
 
-	for (enum tls_authority a = 0; is_usable && former && a < TLS_AUTHORITIES; a++)
-		keep_revocations(c, former, a);
+	for (enum tls_authority a = 0; is_usable && a < TLS_AUTHORITIES; a++)
+		complete_revocations(c, a, former, set != TLS_ALL_FILES);
 	if (is_usable && tls_assess(c, o->name, why))
 		return c;
 	tls_credentials_release(c);
@@ -218,9 +193,7 @@ struct tls_credentials *tls_credentials_load_client(const struct net_tls *o, con
 
 	if (tls_files_read(c->summary.file, o, TLS_ALL_FILES & ~(1U << NET_TLS_CLIENTS), empty, why) && parse_certificate(c, why) &&
 	    parse_authority(c, TLS_HOSTS, why) && create_context(c, why)) {
-		revocations_finish(&c->summary.revocations[TLS_HOSTS]);
-		if (former)
-			keep_revocations(c, former, TLS_HOSTS);
+		complete_revocations(c, TLS_HOSTS, former, true);
 		return c;
 	}
 	tls_credentials_release(c);
@@ -239,7 +212,7 @@ void tls_credentials_release(struct tls_credentials *c)
 		return;
 	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++) {
 		authority_release(&c->authority[a]);
-		chain_free(c->former_issuers[a]);
+		chain_free(c->known[a]);
 		revocations_release(&c->summary.revocations[a]);
 	}
 	SSL_CTX_free(c->context);

@@ -14,7 +14,7 @@ struct tls_credentials {
 	SSL_CTX *context;
 	STACK_OF(X509) *own;            /* the certificate's file */
 	struct authority authority[TLS_AUTHORITIES];
-	STACK_OF(X509) *former_issuers[TLS_AUTHORITIES];        /* that were in the file before any renewal since the last reload */
+	STACK_OF(X509) *known[TLS_AUTHORITIES]; /* the certificates of all versions of each file, since the start */
 };
 
 /* The callback that verifies the other side's certificate, in stream.c. */

@@ -37,6 +37,14 @@ uint64_t serial_tag_by_name(const X509 *certificate)
 	return serial_tag(issuer_name_tag(X509_get_issuer_name(certificate)), X509_get0_serialNumber(certificate));
 }
 
+uint64_t anchor_tag(const X509 *certificate)
+{
+	const ASN1_BIT_STRING *signature;
+
+	X509_get0_signature(&signature, NULL, certificate);
+	return tag_of(0, signature);
+}
+
 static int next_common_name(const X509 *certificate, int after)
 {
 	return X509_NAME_get_index_by_NID(X509_get_subject_name(certificate), NID_commonName, after);
@@ -134,6 +142,8 @@ static void tag_serials(STACK_OF(X509) *chain, uint64_t *tag)
 		*tag++ = serial_tag_by_name(certificate);
 		if (i + 1 < sk_X509_num(chain))
 			*tag++ = serial_tag(issuer_key_tag(sk_X509_value(chain, i + 1)), X509_get0_serialNumber(certificate));
+		else
+			*tag++ = anchor_tag(certificate);
 	}
 }
 

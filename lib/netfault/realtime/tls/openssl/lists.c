@@ -97,30 +97,6 @@ static bool add_serials(struct revocations *revocations, struct crl *list, uint6
 	return all_are_own;
 }
 
-/* The array is not sorted yet. */
-static bool was_added(const struct revocations *revocations, uint64_t tag)
-{
-	for (size_t i = 0; i < revocations->serials; i++)
-		if (revocations->serial[i] == tag)
-			return true;
-	return false;
-}
-
-/*
- * Any authority in the file is an anchor, or can become one by a renewal.  A chain that ends there has the name of that
- * authority's issuer, but not the key.  A root cannot revoke itself.
- */
-static void add_revoked_authorities(const struct authority *a, X509 *signer, struct revocations *revocations)
-{
-	for (int i = 0; i < sk_X509_num(a->all); i++) {
-		X509 *issued = sk_X509_value(a->all, i);
-
-		if (X509_self_signed(issued, 0) != 1 && authority_has_issued(signer, issued) &&
-		    was_added(revocations, serial_tag(issuer_key_tag(signer), X509_get0_serialNumber(issued))))
-			revocations_add_serial(revocations, serial_tag_by_name(issued));
-	}
-}
-
 static struct flaw *warn_of_list(const struct reader *r, const X509_NAME *issuer, const char *what)
 {
 	char name[256];
@@ -143,9 +119,7 @@ static void read_list(struct crl *list, void *reader)
 	}
 	if (!add_serials(r->revocations, list, signer ? issuer_key_tag(signer) : known.name_tag))
 		warn_of_list(r, issuer, "is an indirect list: its entries for other authorities have no effect");
-	if (signer)
-		add_revoked_authorities(r->authority, signer, r->revocations);
-	else
+	if (!signer)
 		warn_of_list(r, issuer, "may have no effect: its authority is not in the file, so its signature is not verified");
 	if (end)
 		warn_of_list(r, issuer, "has expired: it revokes only the certificates that it names, so get a new one")->from = date_of(end);
@@ -175,4 +149,47 @@ bool lists_read(const struct authority *a, const struct tls_file *file, struct r
 	}
 	free(r.issuer);
 	return is_valid;
+}
+
+/* --- Anchors --- */
+
+static bool covers_tag(const struct revocations *revocations, uint64_t tag)
+{
+	return revocations_cover(revocations, &(struct tls_identity){ .serial_tag = { tag } });
+}
+
+/* An issuer may be known in two versions with one key, of which only the old one is revoked. */
+static bool is_revoked_authority(STACK_OF(X509) *known, X509 *certificate, const struct revocations *revocations)
+{
+	size_t issuers = 0, revoked_issuers = 0;
+
+	for (int i = 0; i < sk_X509_num(known); i++) {
+		X509 *issuer = sk_X509_value(known, i);
+
+		if (!authority_has_issued(issuer, certificate))
+			continue;
+		if (covers_tag(revocations, serial_tag(issuer_key_tag(issuer), X509_get0_serialNumber(certificate))))
+			return true;
+		issuers++;
+		revoked_issuers += covers_tag(revocations, anchor_tag(issuer));
+	}
+	return (issuers && revoked_issuers == issuers) || covers_tag(revocations, serial_tag_by_name(certificate));
+}
+
+void lists_revoke_anchors(STACK_OF(X509) *known, struct revocations *revocations)
+{
+	size_t before;
+
+	if (!revocations->serials && !revocations->kept)
+		return;
+	do {
+		before = revocations->anchors;
+		for (int i = 0; i < sk_X509_num(known); i++) {
+			X509 *certificate = sk_X509_value(known, i);
+
+			if (X509_self_signed(certificate, 0) != 1 && !covers_tag(revocations, anchor_tag(certificate)) &&
+			    is_revoked_authority(known, certificate, revocations))
+				revocations_add_anchor(revocations, anchor_tag(certificate));
+		}
+	} while (revocations->anchors > before);
 }

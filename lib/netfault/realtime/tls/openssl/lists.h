@@ -16,5 +16,10 @@
  * Returns false and appends to `why` if a list is damaged.
  */
 bool lists_read(const struct authority *, const struct tls_file *, struct revocations *, struct flaws *, struct buf *why);
+/*
+ * A chain ends at its anchor, so it shows neither the key that has revoked that anchor, nor a revoked authority above it.
+ * This adds the anchor's tag of each such certificate in `known`.  A root cannot be revoked.  Call it after all other additions.
+ */
+void lists_revoke_anchors(STACK_OF(X509) *known, struct revocations *);
 
 #endif
