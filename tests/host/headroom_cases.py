@@ -1,7 +1,9 @@
 """headroom_cases FUNCTION [ARGUMENT...]: the clients of host-headroom.bats.  kv-redis listens at ./redis."""
 import json
+import os
 import select
 import socket
+import ssl
 import sys
 import time
 from contextlib import suppress
@@ -39,8 +41,8 @@ def redis(*commands):
     return []
 
 
-def native(**body):
-    return json.dumps({"src": "c", "dest": "n1", "body": {**body, "msg_id": 1}}).encode() + b"\n"
+def native(client="c", **body):
+    return json.dumps({"src": client, "dest": "n1", "body": {**body, "msg_id": 1}}).encode() + b"\n"
 
 
 def store_values():
@@ -116,32 +118,71 @@ def is_served(connection, request):
     return False
 
 
-def crowd(path, request, shed_request):
-    """The host closes a connection only when it becomes active, and only far within the margins."""
+def is_closed_by(connection, unfinished):
+    with suppress(ConnectionError):
+        connection.sendall(unfinished)
+        return not connection.recv(1)
+    return True
+
+
+def crowd(path, request):
+    """The host closes a connection only when it becomes active, and not already for lack of headroom."""
     held = [connect(path) for _ in range(600)]
     assert is_served(held[-1], request)
-    use(196)
+    use(220)
     assert is_served(held[-2], request)
     use(250)
-    assert not is_served(held[-3], shed_request)
+    assert is_closed_by(held[-3], request[:5])
     assert is_served(held[0], request)
     use(20)
     assert is_served(held[-4], request)
 
 
 def crowds():
-    """netfault does not even pass the request on."""
+    crowd("redis", encode("PING"))
+    crowd("n1/run/clients", native(type="status"))
     redis(["SET", "k", "v"])
-    crowd("redis", encode("PING"), encode("PING"))
-    crowd("n1/run/clients", native(type="status"), native(type="delete", key="k"))
-    assert redis(["GET", "k"])[-1] == "v"
+    held = [connect("n1/run/clients") for _ in range(600)]
+    assert is_served(held[-1], native("watcher", type="watch", key="k"))
+    use(250)
+    assert is_served(held[0], native(type="delete", key="k"))
+    assert b"delete" not in held[-1].makefile("rb").read()
+
+
+def unfinished_records(address, *ports):
+    """OpenSSL buffers such a record, and returns no input."""
+    tls = ssl.create_default_context(cafile="alice/certs/hosts.pem")
+    tls.load_cert_chain("alice/certs/own.pem")
+    held = [connect("n1/run/clients") for _ in range(600)]
+    assert is_served(held[-1], native(type="status"))
+    remote = [socket.create_connection((address, port), PATIENCE) for port in ports]
+    remote = [tls.wrap_socket(connection, server_hostname="n1") for connection in remote]
+    assert is_served(remote[0], native(type="status")) and is_served(remote[1], encode("PING"))
+    use(250)
+    for connection in remote:
+        os.write(connection.fileno(), b"\x17\x03\x03\x40\x00" + bytes(1000))
+        with suppress(ConnectionError, ssl.SSLEOFError):
+            assert not connection.recv(1)
 
 
 def small_limit_buffers():
-    """The limit is 64 MiB, and the usual 2 MiB of buffers would exceed half of its margin."""
-    use(60)
-    assert redis(["ECHO", VALUE * 4])
-    assert not redis(["ECHO", VALUE * 15])
+    """The limit is 64 MiB."""
+    use(50)
+    assert redis(["ECHO", VALUE * 6])
+    use(62)
+    assert redis(["ECHO", VALUE])
+    assert not redis(["ECHO", VALUE * 6])
+
+
+def probes(address, port):
+    held = [connect("n1/run/clients") for _ in range(70)]
+    assert all(is_served(connection, native(type="status")) for connection in held)
+    use(200)
+    assert is_closed_by(connect("n1/run/clients"), native(type="status"))
+    for path in "livez", "readyz":
+        with socket.create_connection((address, port), PATIENCE) as probe:
+            probe.sendall(f"GET /{path} HTTP/1.1\r\n\r\n".encode())
+            assert (reply := probe.recv(500)).startswith(b"HTTP/1.1 200"), reply
 
 
 def long_cursors():

@@ -227,13 +227,24 @@ runs_requests() {
 	redis_case unread_sockets
 }
 
-@test "without headroom, a connection in a crowd is closed when it becomes active" {
+@test "with exhausted memory, a connection in a crowd is closed when it becomes active" {
 	redis_case crowds
 	grep -q 'closing connections that become active, .* near its memory limit' redis.log
 	grep -q 'closing connections that become active, .* near its memory limit' n1.log
 }
 
-@test "without headroom, a small limit assures smaller buffers" {
+@test "with exhausted memory, an unfinished TLS record in a crowd closes its connection" {
+	start_limited
+	python3 -B "$BATS_TEST_DIRNAME/headroom_cases.py" unfinished_records "$(address_of n1)" "$clients_port" "$redis_port"
+}
+
+@test "a host stays live and ready while it refuses local connections" {
+	start_limited "http-port $http_port"
+	eventually shows n1 /readyz ok
+	python3 -B "$BATS_TEST_DIRNAME/headroom_cases.py" probes "$(address_of n1)" "$http_port"
+}
+
+@test "with exhausted memory, a small limit assures smaller buffers" {
 	limit=$((64 << 20)) redis_case small_limit_buffers
 }
 

@@ -22,14 +22,15 @@ enum {
 	MARGIN_DIVISOR = 64, DATA_MARGINS = 4,  /* each further use leaves one more step, which is a 64th of the limit */
 	MARGIN_STEP_BYTES_MAX = 4 << 20,        /* what the margins cover does not grow with the limit */
 	ASSURED_BYTES = 12 << 20,
-	SMALL_LIMIT_BYTES = 128 << 20,
 	STEP_BYTES_MIN = 256 << 10, STEPS_PER_HEADROOM = 32,    /* the growth between two measurements */
 	FRESH_NS = 10000000,
 	TRIM_BYTES = 1 << 20,
 	NARROW_SOCKET_BYTES = 4 << 10, HEADROOM_PER_UNEXPLAINED_BYTE = 4,
 	PIECES_BELOW_BYTES = 8 << 20,           /* of headroom */
 	PIECE_BYTES = 640,                      /* with the kernel's trailer, it fits a block of 1 KiB */
+	CLAIM_PER_KEPT_BYTE = 4,                /* a burst of traffic may use the rest of the claim */
 	ASSURED_DESCRIPTORS = 512,
+	SHED_BYTES = 16 << 10,                  /* what one read or write may add, as by an incomplete TLS record */
 	WARN_EVERY_SECONDS = 60,
 };
 
@@ -41,6 +42,7 @@ static struct {
 	struct memory_gauge gauge;
 	int statm;                      /* of the node */
 	int64_t bytes;                  /* at the last measurement, without any margin */
+	bool is_exhausted;
 	bool may_omit_buffers;          /* so much is unexplained that large buffers of sockets would matter */
 	uint64_t measured_ns;
 	size_t admitted_bytes;          /* since then */
@@ -129,9 +131,14 @@ uint64_t headroom_resident_bytes(void)
 
 /* --- Admission --- */
 
+static uint64_t margin_step(void)
+{
+	return MIN(headroom.gauge.limit / MARGIN_DIVISOR, MARGIN_STEP_BYTES_MAX);
+}
+
 static int64_t margin(enum headroom_use use)
 {
-	uint64_t step = MIN(headroom.gauge.limit / MARGIN_DIVISOR, MARGIN_STEP_BYTES_MAX), bytes = step * (DATA_MARGINS + use);
+	uint64_t bytes = margin_step() * (DATA_MARGINS + use);
 
 	/* Under a small limit, the usual margin is less than the buffers that clients get even without headroom. */
 	if (use == HEADROOM_CONNECTION && bytes < ASSURED_BYTES)
@@ -139,23 +146,29 @@ static int64_t margin(enum headroom_use use)
 	return (int64_t)bytes;
 }
 
+static size_t scale_with_margins(size_t usual)
+{
+	return (size_t)(usual * margin_step() / MARGIN_STEP_BYTES_MAX);
+}
+
 size_t headroom_assured(size_t usual)
 {
-	return headroom.claim ? (size_t)(usual * MIN(headroom.gauge.limit, SMALL_LIMIT_BYTES) / SMALL_LIMIT_BYTES) : usual;
+	return headroom.is_exhausted ? scale_with_margins(usual) : usual;
 }
 
 int64_t headroom_measure(enum headroom_use use)
 {
 	struct headroom_claim claim;
 	struct memory_usage usage;
-	uint64_t used;
+	uint64_t claimed;
 
 	if (!headroom.claim)
 		return HEADROOM_UNLIMITED;
 	claim = headroom_get_claim();
 	usage = memory_gauge_read(&headroom.gauge);
-	used = usage.bytes + claim.needed_bytes - MIN(claim.held_bytes, claim.needed_bytes);
-	headroom.bytes = (int64_t)headroom.gauge.limit - (int64_t)used;
+	claimed = claim.needed_bytes - MIN(claim.held_bytes, claim.needed_bytes);
+	headroom.bytes = (int64_t)headroom.gauge.limit - (int64_t)(usage.bytes + claimed);
+	headroom.is_exhausted = usage.bytes + claimed / CLAIM_PER_KEPT_BYTE + (uint64_t)margin(HEADROOM_DATA) > headroom.gauge.limit;
 	headroom.may_omit_buffers = (int64_t)usage.unexplained_bytes * HEADROOM_PER_UNEXPLAINED_BYTE > headroom.bytes;
 	headroom.measured_ns = monotonic_ns();
 	headroom.admitted_bytes = 0;
@@ -186,9 +199,12 @@ void headroom_note_freed(size_t bytes)
 /* --- Sockets --- */
 
 /* The kernel reuses the lowest free descriptor, so only a crowd of connections has high ones. */
-bool headroom_sheds(int fd, size_t bytes)
+bool headroom_sheds(int fd)
 {
-	if ((size_t)fd < headroom_assured(ASSURED_DESCRIPTORS) || headroom_estimate(HEADROOM_DATA, bytes) >= -margin(HEADROOM_DATA) / 2)
+	if (!headroom.claim || (size_t)fd < scale_with_margins(ASSURED_DESCRIPTORS))
+		return false;
+	headroom_estimate(HEADROOM_DATA, SHED_BYTES);
+	if (!headroom.is_exhausted)
 		return false;
 	if (monotonic_ns() >= headroom.warn_ns) {
 		headroom.warn_ns = monotonic_ns() + WARN_EVERY_SECONDS * 1000000000ULL;
@@ -201,7 +217,7 @@ void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_n
 {
 	bool is_short = !headroom_admits(HEADROOM_CONNECTION, MIN(write_bytes, (size_t)usual_bytes)) || headroom.may_omit_buffers;
 
-	if (headroom_sheds(fd, 0))
+	if (headroom_sheds(fd))
 		shutdown(fd, SHUT_RDWR);
 	if (is_short != *is_narrowed)
 		address_limit_unsent(fd, is_short ? NARROW_SOCKET_BYTES : usual_bytes);

@@ -3,7 +3,8 @@
  *
  * The *headroom* is the limit, less the memory that the kernel cannot reclaim, less the node's *claim*.  The claim is the
  * memory that the node may need at any time, but does not hold now.  Each process refuses to grow for a client unless a
- * margin of the headroom remains.  Peers and operators are never refused, and use that margin.
+ * margin of the headroom remains.  Peers and operators are never refused, and use that margin.  Memory is *exhausted* when clients
+ * that were admitted earlier have grown into most of the claim too.
  *
  * The kernel counts the memory, so the processes keep no common accounts.  They share only the claim, in a file in memory.
  * faultline-host sets HEADROOM_VARIABLE to request that file.  netfault creates it, and sets the variable to its path.  Without
@@ -41,17 +42,17 @@ static inline bool headroom_admits(enum headroom_use use, size_t bytes)
 	return headroom_estimate(use, bytes) >= (int64_t)bytes;
 }
 
-/* Scales an amount that clients get even without headroom, so that it fits the margins of a small limit. */
+/* Scales an amount that clients get even without headroom, so that it fits a small limit's margins once memory is exhausted. */
 size_t headroom_assured(size_t usual);
 
 /* Call after freeing small blocks.  The kernel counts them until malloc returns them, which this eventually causes. */
 void headroom_note_freed(size_t bytes);
 
 /*
- * True if a client's connection must be closed instead of passing on these bytes.  Thousands of connections that were idle can
- * together exceed any margin.  Closing them later is too late, because the cgroup counts their unread output until they read it.
+ * Call before reading from a client.  True if its connection must be closed instead, because memory is exhausted.  Thousands
+ * of idle connections can together exceed any margin, and the cgroup counts their unread output even after they are closed.
  */
-bool headroom_sheds(int fd, size_t bytes);
+bool headroom_sheds(int fd);
 /*
  * Call before a write to a client's socket, or to a socket that relays a client.  The cgroup counts unread bytes, so a socket
  * buffers only a few KiB while memory is short, or may be.  Afterwards it buffers `usual_bytes` again.  The write fails

@@ -180,7 +180,10 @@ static void on_client_readable(void *relay)
 {
 	struct relay *r = relay;
 
-	copy(r, &r->up);
+	if (r->slot.listener->access == ACCESS_CLIENTS && headroom_sheds(r->slot.fd))
+		evict(r, CLOSED_MEMORY);
+	else
+		copy(r, &r->up);
 }
 
 static void on_server_writable(void *relay)

@@ -110,12 +110,12 @@ static ssize_t read_some(struct port *p, int *why)
 
 	if (!bytes)
 		return 0;
-	got = channel_read(&p->io, p->all->chunk, bytes);
-	*why = got < 0 ? errno : 0;
-	if (got > 0 && p->end.access == ACCESS_CLIENTS && headroom_sheds(p->io.in->fd, (size_t)got)) {
+	if (p->end.access == ACCESS_CLIENTS && headroom_sheds(p->io.in->fd)) {
 		bounds_dismiss(p, CLOSED_MEMORY, NULL);
 		return 0;
 	}
+	got = channel_read(&p->io, p->all->chunk, bytes);
+	*why = got < 0 ? errno : 0;
 	if (got > 0) {
 		split_lines(p, p->all->chunk, (size_t)got);
 		return got;
