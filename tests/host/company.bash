@@ -18,11 +18,11 @@ as_authority() {
 	openssl ca -batch -config pki/config -cert "pki/$1.crt" -keyfile "pki/$1.key" "${@:2}" 2>pki/errors || { cat pki/errors >&2; false; }
 }
 
-# issue NAME ISSUER SUBJECT EXTENSIONS [OPTION...]: an existing key is kept.  Semicolons separate the extensions.
+# issue NAME ISSUER SUBJECT EXTENSIONS [OPTION...]: an existing key is kept.  Semicolons separate the extensions, and | stands for one within them.
 issue() {
 	[ -e "pki/$1.key" ] || openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out "pki/$1.key"
 	openssl req -new -config /dev/null -key "pki/$1.key" -subj "$3" -out pki/request
-	tr ';' '\n' <<<"$4" >pki/extensions
+	tr ';|' '\n;' <<<"$4" >pki/extensions
 	as_authority "$2" -in pki/request -preserveDN -extfile pki/extensions -notext -out "pki/$1.crt" "${@:5}"
 	echo "$2" >"pki/$1.issuer"
 }

@@ -215,16 +215,23 @@ renew_with() {
 	renew_with 3 clients-ca team
 }
 
-@test "an authority below a revoked intermediate stays revoked as an anchor, unless that intermediate was reissued" {
-	revoke_intermediate root clients-ca
+@test "an authority below a revoked intermediate stays revoked as an anchor, until a reload" {
+	make_company n1
+	issue team root /CN=team "$is_authority"
+	add_client member team /CN=member
+	cp pki/clients-ca.crt pki/superseded.crt
+	issue clients-ca root /CN=clients-ca "$is_authority"
 	issue lower clients-ca /CN=lower "$is_authority"
 	add_client bob lower /CN=bob
-	renew_with 1 lower team
-	issue clients-ca root /CN=clients-ca "$is_authority"
-	cat pki/{root,clients-ca,lower}.crt >n1/clients.crt
-	eventually has_renewals 2
-	cp pki/lower.crt n1/clients.crt
-	eventually has_renewals 3
+	cat pki/{root,superseded}.crt >n1/clients.crt
+	start_host n1
+	start_pool
+	revoke clients-ca
+	list_of root | cat pki/{root,clients-ca,lower}.crt - >n1/clients.crt
+	eventually has_renewals 1
+	renew_with 2 lower team
+	list_of root | cat pki/{root,lower}.crt - >n1/clients.crt
+	reload n1
 	serves "$clients_port" 1 bob
 }
 
@@ -446,6 +453,16 @@ der_entry() {
 		FAULTLINE_SETTING_HOST="$name $(address_of n1)" patience=1 run ! as_client shop get a
 		assert_output --partial 'issued to another name'
 	done
+}
+
+@test "connect does not apply name constraints to the common name of a host that has a DNS name" {
+	make_company n1
+	issue hosts-ca root /CN=hosts-ca "$is_authority;nameConstraints=permitted|DNS:n1"
+	issue n1 hosts-ca /CN=db.example "$(for_host n1)"
+	mount n1 n1
+	add_client shop clients-ca /CN=shop
+	start_host n1
+	as_client shop put a 1
 }
 
 @test "netfault as a client refuses wrong options and missing files, and leaves no socket" {

@@ -242,6 +242,8 @@ runs_requests() {
 	start_limited "http-port $http_port"
 	eventually shows n1 /readyz ok
 	python3 -B "$BATS_TEST_DIRNAME/headroom_cases.py" probes "$(address_of n1)" "$http_port"
+	rm n1/run/clients
+	shows n1 /readyz 'cannot serve'
 }
 
 @test "with exhausted memory, a small limit assures smaller buffers" {

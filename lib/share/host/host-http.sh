@@ -57,7 +57,10 @@ read_request() {
 
 # ask_node ARGUMENT...: runs kv at the host's own node.  --server would split a path at a comma.  Near the memory
 # limit, only the control socket may accept another connection.
-ask_node() { cd "$FAULTLINE_RUN" && kv -s unix:clients,unix:control --to "$FAULTLINE_NODE" -t $node_timeout "$@" </dev/null 2>/dev/null; }
+ask_node() {
+	cd "$FAULTLINE_RUN" && [ -S clients ] &&
+		kv -s unix:clients,unix:control --to "$FAULTLINE_NODE" -t $node_timeout "$@" </dev/null 2>/dev/null
+}
 
 unavailable() { reply '503 Service Unavailable' "$1"; }
 

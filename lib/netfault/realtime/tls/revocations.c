@@ -215,6 +215,8 @@ static bool has_serial(const struct revocations *list, uint64_t tag)
 
 void revocations_keep(struct revocations *list, const struct revocations *former)
 {
+	for (size_t i = 0; i < former->anchors; i++)
+		revocations_add_anchor(list, former->anchor[i]);
 	list->kept = must_calloc(1, sizeof(*list->kept));
 	for (; former; former = former->kept) {
 		for (size_t i = 0; i < former->names; i++)

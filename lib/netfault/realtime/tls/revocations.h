@@ -41,7 +41,7 @@ struct revocations {
 	size_t names, name_room;
 	uint64_t *serial;
 	size_t serials, serial_room;
-	uint64_t *anchor;               /* follow from the serial numbers, so they are not counted, compared or kept */
+	uint64_t *anchor;               /* follow from the serial numbers, so they are not counted or compared */
 	size_t anchors, anchor_room;
 	uint32_t names_checksum, serials_checksum;      /* 0 only for an empty array */
 	struct revocations *kept;       /* those that only earlier versions of the file had, or NULL */

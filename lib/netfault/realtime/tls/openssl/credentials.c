@@ -129,20 +129,30 @@ static bool parse_files(struct tls_credentials *c, struct buf *why)
 	return parse_revoked_names(&s->file[NET_TLS_CLIENTS], &s->revocations[TLS_CLIENTS], why);
 }
 
-/* `former` may be NULL.  Even after a reload, an open connection may have one of its certificates as the anchor. */
-static void complete_revocations(struct tls_credentials *c, enum tls_authority a, const struct tls_credentials *former, bool keeps)
+/* `older` may be NULL. */
+static STACK_OF(X509) *unite(STACK_OF(X509) *current, STACK_OF(X509) *older)
 {
 	const int flags = X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP;
+	STACK_OF(X509) *all = sk_X509_new_null();
+
+	if (!all || !X509_add_certs(all, current, flags) || !X509_add_certs(all, older, flags))
+		die_of_memory(sizeof(void *));
+	return all;
+}
+
+/* The file alone is searched first, because a former version of an issuer must not excuse the current one. */
+static void complete_revocations(struct tls_credentials *c, enum tls_authority a, const struct tls_credentials *former, bool is_renewal)
+{
 	struct revocations *revocations = &c->summary.revocations[a];
 
-	c->known[a] = sk_X509_new_null();
-	if (!c->known[a] || !X509_add_certs(c->known[a], c->authority[a].all, flags) ||
-	    (former && !X509_add_certs(c->known[a], former->known[a], flags)))
-		die_of_memory(sizeof(void *));
+	c->known[a] = unite(c->authority[a].all, former ? former->known[a] : NULL);
+	c->issuers[a] = unite(c->authority[a].all, is_renewal ? former->issuers[a] : NULL);
 	revocations_finish(revocations);
-	if (former && keeps)
+	if (is_renewal)
 		revocations_keep(revocations, &former->summary.revocations[a]);
-	lists_revoke_anchors(c->known[a], revocations);
+	lists_revoke_anchors(c->known[a], c->authority[a].all, revocations);
+	if (is_renewal)
+		lists_revoke_anchors(c->known[a], c->issuers[a], revocations);
 }
 
 /* --- The credentials --- */
@@ -179,7 +189,7 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned s
 			       parse_in_turn(c, why);
 
 	for (enum tls_authority a = 0; is_usable && a < TLS_AUTHORITIES; a++)
-		complete_revocations(c, a, former, set != TLS_ALL_FILES);
+		complete_revocations(c, a, former, former && set != TLS_ALL_FILES);
 	if (is_usable && tls_assess(c, o->name, why))
 		return c;
 	tls_credentials_release(c);
@@ -193,7 +203,7 @@ struct tls_credentials *tls_credentials_load_client(const struct net_tls *o, con
 
 	if (tls_files_read(c->summary.file, o, TLS_ALL_FILES & ~(1U << NET_TLS_CLIENTS), empty, why) && parse_certificate(c, why) &&
 	    parse_authority(c, TLS_HOSTS, why) && create_context(c, why)) {
-		complete_revocations(c, TLS_HOSTS, former, true);
+		complete_revocations(c, TLS_HOSTS, former, former != NULL);
 		return c;
 	}
 	tls_credentials_release(c);
@@ -213,6 +223,7 @@ void tls_credentials_release(struct tls_credentials *c)
 	for (enum tls_authority a = 0; a < TLS_AUTHORITIES; a++) {
 		authority_release(&c->authority[a]);
 		chain_free(c->known[a]);
+		chain_free(c->issuers[a]);
 		revocations_release(&c->summary.revocations[a]);
 	}
 	SSL_CTX_free(c->context);

@@ -159,12 +159,12 @@ static bool covers_tag(const struct revocations *revocations, uint64_t tag)
 }
 
 /* An issuer may be known in two versions with one key, of which only the old one is revoked. */
-static bool is_revoked_authority(STACK_OF(X509) *known, X509 *certificate, const struct revocations *revocations)
+static bool is_revoked_authority(X509 *certificate, STACK_OF(X509) *candidates, const struct revocations *revocations)
 {
 	size_t issuers = 0, revoked_issuers = 0;
 
-	for (int i = 0; i < sk_X509_num(known); i++) {
-		X509 *issuer = sk_X509_value(known, i);
+	for (int i = 0; i < sk_X509_num(candidates); i++) {
+		X509 *issuer = sk_X509_value(candidates, i);
 
 		if (!authority_has_issued(issuer, certificate))
 			continue;
@@ -176,7 +176,7 @@ static bool is_revoked_authority(STACK_OF(X509) *known, X509 *certificate, const
 	return (issuers && revoked_issuers == issuers) || covers_tag(revocations, serial_tag_by_name(certificate));
 }
 
-void lists_revoke_anchors(STACK_OF(X509) *known, struct revocations *revocations)
+void lists_revoke_anchors(STACK_OF(X509) *known, STACK_OF(X509) *issuers, struct revocations *revocations)
 {
 	size_t before;
 
@@ -188,7 +188,7 @@ void lists_revoke_anchors(STACK_OF(X509) *known, struct revocations *revocations
 			X509 *certificate = sk_X509_value(known, i);
 
 			if (X509_self_signed(certificate, 0) != 1 && !covers_tag(revocations, anchor_tag(certificate)) &&
-			    is_revoked_authority(known, certificate, revocations))
+			    is_revoked_authority(certificate, issuers, revocations))
 				revocations_add_anchor(revocations, anchor_tag(certificate));
 		}
 	} while (revocations->anchors > before);

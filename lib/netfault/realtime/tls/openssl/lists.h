@@ -18,8 +18,9 @@
 bool lists_read(const struct authority *, const struct tls_file *, struct revocations *, struct flaws *, struct buf *why);
 /*
  * A chain ends at its anchor, so it shows neither the key that has revoked that anchor, nor a revoked authority above it.
- * This adds the anchor's tag of each such certificate in `known`.  A root cannot be revoked.  Call it after all other additions.
+ * This adds the anchor's tag of each such certificate in `known`, as far as `issuers` shows its chain.  A root cannot be
+ * revoked.  Call it after all other additions.
  */
-void lists_revoke_anchors(STACK_OF(X509) *known, struct revocations *);
+void lists_revoke_anchors(STACK_OF(X509) *known, STACK_OF(X509) *issuers, struct revocations *);
 
 #endif

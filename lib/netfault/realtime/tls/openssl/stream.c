@@ -67,8 +67,10 @@ static bool start(struct tls_stream *s)
 	/* A proxy may route by SNI. */
 	if (!SSL_set_tlsext_host_name(s->ssl, s->server))
 		return false;
+	if (s->credentials->is_client)
+		return true;
 	SSL_set_hostflags(s->ssl, X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT);
-	return s->credentials->is_client || X509_VERIFY_PARAM_set1_host(SSL_get0_param(s->ssl), s->server, 0);
+	return X509_VERIFY_PARAM_set1_host(SSL_get0_param(s->ssl), s->server, 0);
 }
 
 int tls_stream_verify(X509_STORE_CTX *check, void *unused)
