@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 enum { BLOCK_BYTES = 64 << 10, CONNECT_MS = 1000, HANDSHAKE_STEP_MS = 10000 };
@@ -167,6 +168,12 @@ static void on_stop(int number)
 	_exit(128 + number);
 }
 
+/* It only interrupts the wait.  With SIG_IGN, the listener's processor time would omit that of its connections. */
+static void on_child_exit(int number)
+{
+	(void)number;
+}
+
 static void handle_stops(void (*handler)(int))
 {
 	signal(SIGTERM, handler);
@@ -240,7 +247,7 @@ void tls_client_run(const struct net_options *o)
 	open_listener(o);
 	handle_stops(on_stop);
 	signal(SIGPIPE, SIG_IGN);
-	signal(SIGCHLD, SIG_IGN);
+	signal(SIGCHLD, on_child_exit);
 	if (!update_credentials(&why)) {
 		unlink(client.local.path);
 		die(tls_unavailable() ? EXIT_SYSTEM : EXIT_USAGE, "%.*s", (int)why.len, why.at);
@@ -248,6 +255,8 @@ void tls_client_run(const struct net_options *o)
 	for (;;) {
 		const int local = await(client.listener, POLLIN, -1) ? accept4(client.listener, NULL, NULL, SOCK_NONBLOCK) : -1;
 
+		while (waitpid(-1, NULL, WNOHANG) > 0)
+			continue;
 		if (local < 0)
 			continue;
 		why.len = 0;
