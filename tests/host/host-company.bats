@@ -476,6 +476,24 @@ der_entry() {
 	[ ! -e socket ]
 }
 
+@test "netfault as a client removes its socket when it stops, but no file that has replaced it" {
+	make_company n1
+	add_client shop clients-ca /CN=shop
+	for name in own replaced; do
+		netfault --certificate-name client --certificate shop/certs/own.pem --listen unix:$name --peer "n1=tls:$(address_of n1):1" \
+			2>$name.log 3>&- &
+		started+=($!)
+		eventually socat -u /dev/null UNIX-CONNECT:$name
+		eventually grep -q 'cannot reach' $name.log
+	done
+	rm replaced
+	echo mine >replaced
+	kill "${started[@]}"
+	wait "${started[@]}" || true
+	[ ! -e own ]
+	assert_equal "$(<replaced)" mine
+}
+
 @test "a running connect applies a renewal, keeps usable files and revocations, and reports no unreachable host" {
 	make_company n1
 	add_client shop clients-ca /CN=shop

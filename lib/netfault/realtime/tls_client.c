@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -158,13 +159,23 @@ static struct {
 	const struct net_options *options;
 	struct address local, remote;
 	int listener;
+	struct stat socket_file;
 	struct tls_credentials *credentials;
 	uint64_t stamp;                 /* of the files, before they were last read */
 } client;
 
+/* The path may have been replaced meanwhile, as by another `connect` with the same directory. */
+static void remove_own_socket(void)
+{
+	struct stat now;
+
+	if (!lstat(client.local.path, &now) && now.st_dev == client.socket_file.st_dev && now.st_ino == client.socket_file.st_ino)
+		unlink(client.local.path);
+}
+
 static void on_stop(int number)
 {
-	unlink(client.local.path);
+	remove_own_socket();
 	_exit(128 + number);
 }
 
@@ -236,6 +247,7 @@ static void open_listener(const struct net_options *o)
 	client.listener = address_listen(&client.local, &why);
 	if (client.listener < 0)
 		die(EXIT_SYSTEM, "cannot listen at '%s': %s", client.local.text, strerror(errno));
+	(void)lstat(client.local.path, &client.socket_file);
 }
 
 /* The socket exists before the slow first load, because `connect` waits for it. */
@@ -249,7 +261,7 @@ void tls_client_run(const struct net_options *o)
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGCHLD, on_child_exit);
 	if (!update_credentials(&why)) {
-		unlink(client.local.path);
+		remove_own_socket();
 		die(tls_unavailable() ? EXIT_SYSTEM : EXIT_USAGE, "%.*s", (int)why.len, why.at);
 	}
 	for (;;) {
