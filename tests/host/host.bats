@@ -259,6 +259,13 @@ nothing_runs() { ! running; }
 	assert_output $'a\nb c\nd\'\ne\nf'
 }
 
+@test "connect replaces a dangling link in the place of its socket" {
+	make_cluster n1
+	mkdir sockets
+	ln -s nowhere sockets/n1
+	FAULTLINE_SETTING_RUN=$PWD/sockets faultline-host -f alice/host connect test -S sockets/n1 3>&-
+}
+
 # with_new_socat LINE...: puts a socat first in PATH that prints these messages, as socat 1.8 words them, and then runs the real one.
 # The copy of faultline-host beside it finds a netfault without OpenSSL.
 with_new_socat() {
