@@ -227,7 +227,7 @@ renew_with() {
 	start_host n1
 	start_pool
 	revoke clients-ca
-	list_of root | cat pki/{root,clients-ca,lower}.crt - >n1/clients.crt
+	list_of root | cat pki/{root,clients-ca}.crt - >n1/clients.crt
 	eventually has_renewals 1
 	renew_with 2 lower team
 	list_of root | cat pki/{root,lower}.crt - >n1/clients.crt
@@ -244,21 +244,30 @@ renew_with() {
 	renew_with 1 clients-ca twin
 }
 
-@test "a reload closes the connections whose former anchor its root has revoked" {
+@test "a reload closes the connections whose former anchor is revoked, or lies below a revoked intermediate" {
 	make_company n1
 	add_client bob clients-ca /CN=bob
+	issue middle root /CN=middle "$is_authority"
+	issue lower middle /CN=lower "$is_authority"
+	add_client eve lower /CN=eve
 	sed -i '/^certificate\|-authority/d' n1/host
 	mkdir n1/certs
 	cat n1/tls/tls.{key,crt} >n1/certs/own.pem
 	cp pki/hosts-ca.crt n1/certs/hosts.pem
-	cp pki/clients-ca.crt n1/certs/clients.pem
+	cat pki/{clients-ca,lower}.crt >n1/certs/clients.pem
 	start_host n1
 	start_pool
 	assert_pool 1 open early bob "$clients_port" 1
+	assert_pool 1 open deep eve "$clients_port" 1
+	cat pki/{root,middle}.crt >n1/certs/clients.pem
+	reload n1
+	assert_pool 1 served deep
 	revoke clients-ca
+	revoke middle
 	list_of root | cat pki/root.crt - >n1/certs/clients.pem
 	reload n1
 	assert_pool 0 served early
+	assert_pool 0 served deep
 }
 
 # der TAG HEX...: prints one element of DER in hexadecimal.

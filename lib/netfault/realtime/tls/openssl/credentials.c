@@ -129,7 +129,6 @@ static bool parse_files(struct tls_credentials *c, struct buf *why)
 	return parse_revoked_names(&s->file[NET_TLS_CLIENTS], &s->revocations[TLS_CLIENTS], why);
 }
 
-/* `older` may be NULL. */
 static STACK_OF(X509) *unite(STACK_OF(X509) *current, STACK_OF(X509) *older)
 {
 	const int flags = X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP;
@@ -140,19 +139,47 @@ static STACK_OF(X509) *unite(STACK_OF(X509) *current, STACK_OF(X509) *older)
 	return all;
 }
 
-/* The file alone is searched first, because a former version of an issuer must not excuse the current one. */
+static int compare_keys(const X509 *a, const X509 *b)
+{
+	return EVP_PKEY_eq(X509_get0_pubkey(a), X509_get0_pubkey(b)) != 1;
+}
+
+/* Returns those of `older` that equal none of `current`, without references of their own.  `older` may be NULL. */
+static STACK_OF(X509) *subtract(STACK_OF(X509) *older, STACK_OF(X509) *current, int (*compare)(const X509 *, const X509 *))
+{
+	STACK_OF(X509) *rest = sk_X509_new_null();
+
+	for (int i = 0; i < sk_X509_num(older); i++) {
+		int k = 0;
+
+		while (k < sk_X509_num(current) && compare(sk_X509_value(older, i), sk_X509_value(current, k)))
+			k++;
+		if (k == sk_X509_num(current) && !X509_add_cert(rest, sk_X509_value(older, i), X509_ADD_FLAG_DEFAULT))
+			die_of_memory(sizeof(void *));
+	}
+	return rest;
+}
+
+/*
+ * The file's version of an issuer replaces the former ones, which could otherwise excuse its revocation.  A certificate that has
+ * left the file is the anchor only of open connections, so even a reload checks it against all former issuers.
+ */
 static void complete_revocations(struct tls_credentials *c, enum tls_authority a, const struct tls_credentials *former, bool is_renewal)
 {
 	struct revocations *revocations = &c->summary.revocations[a];
+	STACK_OF(X509) *current = c->authority[a].all;
+	STACK_OF(X509) *departed = subtract(former ? former->known[a] : NULL, current, X509_cmp);
+	STACK_OF(X509) *former_issuers = subtract(is_renewal ? former->issuers[a] : NULL, current, compare_keys);
 
-	c->known[a] = unite(c->authority[a].all, former ? former->known[a] : NULL);
-	c->issuers[a] = unite(c->authority[a].all, is_renewal ? former->issuers[a] : NULL);
+	c->known[a] = unite(current, departed);
+	c->issuers[a] = unite(current, former_issuers);
 	revocations_finish(revocations);
 	if (is_renewal)
 		revocations_keep(revocations, &former->summary.revocations[a]);
-	lists_revoke_anchors(c->known[a], c->authority[a].all, revocations);
-	if (is_renewal)
-		lists_revoke_anchors(c->known[a], c->issuers[a], revocations);
+	lists_revoke_anchors(c->known[a], c->issuers[a], revocations);
+	lists_revoke_anchors(departed, c->known[a], revocations);
+	sk_X509_free(departed);
+	sk_X509_free(former_issuers);
 }
 
 /* --- The credentials --- */

@@ -15,7 +15,7 @@ struct tls_credentials {
 	STACK_OF(X509) *own;            /* the certificate's file */
 	struct authority authority[TLS_AUTHORITIES];
 	STACK_OF(X509) *known[TLS_AUTHORITIES];         /* of each file since the start, because open connections may end at them */
-	STACK_OF(X509) *issuers[TLS_AUTHORITIES];       /* those since the last reload */
+	STACK_OF(X509) *issuers[TLS_AUTHORITIES];       /* those since the last reload, in their latest versions */
 };
 
 /* The callback that verifies the other side's certificate, in stream.c. */
