@@ -15,20 +15,20 @@ NOT_GLIBC := $(filter __GLIBC__,$(shell echo __GLIBC__ | $(CC) $(CPPFLAGS) -incl
 TLS ?= $(if $(NOT_GLIBC),no,yes)
 SSL = $(if $(filter no,$(TLS)),,ssl)
 
-# The modules of lib that each tool consists of, besides base and the top of core/kit: directories with their subdirectories, or
-# single files. A leading - excludes a directory.
+# The modules of lib that each tool uses, besides base and the top of core/kit: directories with their subdirectories, or single files.
 NODE_MODULES       = node core/flow core/kit/consensus format/log format/redis_value.c
-hashring_MODULES   = hashring core/ring
-kv_MODULES         = kv -kv/redis core/fault format/log format/plan
-kv-redis_MODULES   = kv/client -kv/client/exits.c kv/redis core/ring/sha1.c format/redis_value.c
-kvload_MODULES     = kvload core/fault format/bands.c format/plan format/trace kv/client/exits.c kv/client/link.c kv/client/race.c
-lincheck_MODULES   = lincheck core/kit/search core/lin core/object core/serial core/stream format/names.c
-netfault_MODULES   = netfault core/fault core/stream format/bands.c format/inodes.c format/log/presence.c format/names.c format/plan \
+hashring_MODULES   = core/ring
+kv_MODULES         = client core/fault format/log format/plan
+kv-redis_MODULES   = $(patsubst %,client/%.c,bytes client client_reply link race request servers unicast) core/ring/sha1.c \
+	format/redis_value.c
+kvload_MODULES     = client/exits.c client/link.c client/race.c core/fault format/bands.c format/plan format/trace
+lincheck_MODULES   = core/kit/search core/lin core/stream format/names.c
+netfault_MODULES   = core/fault core/stream format/bands.c format/inodes.c format/log/presence.c format/names.c format/plan \
 	format/trace format/unsynced
-paxos-node_MODULES = $(NODE_MODULES) -node/raft core/paxos
-raft-node_MODULES  = $(NODE_MODULES) -node/paxos core/raft
-simtime_MODULES    = simtime format/inodes.c format/unsynced
-spacetime_MODULES  = spacetime core/fault format/bands.c format/names.c format/plan format/trace
+paxos-node_MODULES = $(NODE_MODULES) core/paxos
+raft-node_MODULES  = $(NODE_MODULES) core/raft
+simtime_MODULES    = format/inodes.c format/unsynced
+spacetime_MODULES  = core/fault format/bands.c format/names.c format/plan format/trace
 
 # The libraries of each tool, and their Debian packages.
 hashring_LIBRARIES   = jansson sodium yaml
@@ -94,15 +94,16 @@ flags_of = -Wl,--as-needed $(patsubst %,-l%,$(filter-out lua uv,$(1))) $(if $(fi
 	$(if $(filter lua,$(1)),$(LUA_LIBS)) $(if $(filter ssl,$(1)),$(CRYPTO_LIBS)) -lm
 LIBS = $(call flags_of,$(LIBRARIES))
 
-ALL_TOOLS := $(basename $(notdir $(wildcard cmd/*.c)))
+ALL_TOOLS := $(patsubst cmd/%/main.c,%,$(wildcard cmd/*/main.c))
 TOOLS   = $(ALL_TOOLS)
-LIB_FILES := $(filter-out $(if $(SSL),,lib/netfault/realtime/tls/openssl/%),$(sort $(shell find lib -name '*.[ch]')))
-# The objects of these modules.
-objects_in = $(patsubst %.c,$(BUILD)/%.o,$(filter $(foreach module,$(1),lib/$(module) lib/$(module)/%.c),$(LIB_FILES)))
-objects_of = $(filter-out $(call objects_in,$(patsubst -%,%,$(filter -%,$(1)))),$(call objects_in,$(filter-out -%,$(1))))
-COMMON_MODULES := base $(patsubst lib/%,%,$(wildcard lib/core/kit/*.c))
+C_FILES := $(filter-out $(if $(SSL),,cmd/netfault/realtime/tls/openssl/%),$(sort $(shell find cmd lib -name '*.[ch]')))
+# The sources that go into archives: all except the tools' main.c.
+PARTS := $(filter-out %.h $(ALL_TOOLS:%=cmd/%/main.c),$(C_FILES))
+# objects_of PATHS: the objects of these files, and of these directories with their subdirectories.
+objects_of = $(patsubst %.c,$(BUILD)/%.o,$(filter $(1) $(1:=/%),$(PARTS)))
+COMMON_MODULES := lib/base $(wildcard lib/core/kit/*.c)
 # Tests link any module except simtime, which does not compile on every architecture.
-SOURCES = $(filter-out %.h lib/simtime/%,$(LIB_FILES))
+SOURCES = $(filter-out cmd/simtime/%,$(PARTS))
 OBJECTS = $(SOURCES:%.c=$(BUILD)/%.o)
 PEER_UNITS = $(BUILD)/tests/hashring/unit/libmemcached
 UNITS   = $(filter-out $(PEER_UNITS),$(patsubst %.c,$(BUILD)/%,$(wildcard tests/*/unit/*.c)))
@@ -118,7 +119,7 @@ FUZZERS = $(patsubst tests/fuzz/%.c,build/fuzz/%,$(wildcard tests/fuzz/*.c))
 SMOKES  = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fuzz/*.c))
 SIM_OBJECTS = $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/node/sim/*.c))
 WALKERS = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/node/sim/walk/*.c))
-PURE    = $(notdir $(wildcard lib/core/*))
+PURE    = $(wildcard lib/core/* cmd/*/core/*)
 NODES   = $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fixtures/nodes/*.c))
 FIXTURES = $(NODES) $(BUILD)/tests/fixtures/kill/fault.so $(BUILD)/tests/fixtures/kill/blocks.so
 SIM     = $(BUILD)/tests/node/sim/sim
@@ -127,16 +128,16 @@ PAGES   = $(wildcard man/man*/*.[1-9])
 FUNCTIONS = $(sort $(foreach m,$(CORES),$(addprefix $m:,$(filter $m_%,$(shell grep -oE 'F[no] [a-z0-9_]+' man/man3/$m.3)))))
 GUIDES  = $(wildcard man/guide/*.md man/guide/*.svg)
 # For bats: `load faultline` finds the link in bin, `bats_load_library faultline` the one named load.bash.
-BATS_PARTS  = $(patsubst lib/share/bats/%,share/faultline/%,$(wildcard lib/share/bats/*.bash))
+BATS_PARTS  = $(patsubst cmd/faultline/bats/%,share/faultline/%,$(wildcard cmd/faultline/bats/*.bash))
 BATS_LINKS = share/faultline/load.bash bin/faultline
 # Scripts, units of systemd with @PREFIX@ in them, and what else a host needs.
-SCRIPTS    = $(filter-out %.c,$(wildcard cmd/faultline-*))
-SERVICES   = $(wildcard lib/share/host/*.service lib/share/host/*.timer)
-HOST_FILES = $(filter-out $(SERVICES),$(wildcard lib/share/host/*))
-EXAMPLES   = $(wildcard lib/share/examples/*)
-SCRIPTS_TO    = $(SCRIPTS:cmd/%=bin/%)
-SERVICES_TO   = $(SERVICES:lib/share/host/%=lib/systemd/system/%)
-HOST_FILES_TO = $(HOST_FILES:lib/share/host/%=share/faultline/%) $(EXAMPLES:lib/share/%=share/faultline/%)
+SCRIPTS    = cmd/faultline-certs/faultline-certs cmd/faultline-host/faultline-host
+SERVICES   = $(wildcard cmd/faultline-host/*.service cmd/faultline-host/*.timer)
+HOST_FILES = $(filter-out $(SCRIPTS) $(SERVICES),$(wildcard cmd/faultline-host/*))
+EXAMPLES   = $(wildcard cmd/faultline/examples/*)
+SCRIPTS_TO    = $(addprefix bin/,$(notdir $(SCRIPTS)))
+SERVICES_TO   = $(SERVICES:cmd/faultline-host/%=lib/systemd/system/%)
+HOST_FILES_TO = $(HOST_FILES:cmd/faultline-host/%=share/faultline/%) $(EXAMPLES:cmd/%=share/%) share/faultline/tool.sh
 
 COMMA = ,
 
@@ -169,11 +170,11 @@ tool-deps:
 # `layers` refuses any other header before a tool is linked, and `symbols` any other function or variable.
 .SECONDEXPANSION:
 $(BUILD)/bin/% $(BUILD)/static/bin/%: private LIBS = $(call flags_of,$($(@F)_LIBRARIES))
-$(BUILD)/bin/%: $(BUILD)/cmd/%.o $(BUILD)/cmd/%.a | $(BUILD)/layers
+$(BUILD)/bin/%: $(BUILD)/cmd/%/main.o $(BUILD)/cmd/%.a | $(BUILD)/layers
 	$(LINK)
 	$(BUILT)
 
-$(BUILD)/cmd/%.a: $$(call objects_of,$(COMMON_MODULES) $$($$*_MODULES)) Makefile
+$(BUILD)/cmd/%.a: $$(call objects_of,cmd/$$* $(COMMON_MODULES) $$(addprefix lib/,$$($$*_MODULES))) Makefile
 	$(ARCHIVE)
 
 static: $(TOOLS:%=$(BUILD)/static/bin/%)  ## link the tools without shared libraries, into build/static/bin
@@ -182,34 +183,36 @@ static: $(TOOLS:%=$(BUILD)/static/bin/%)  ## link the tools without shared libra
 $(BUILD)/static/bin/%: private OWN_LDFLAGS = -static
 $(BUILD)/static/bin/%: private UV_LIBS = $(STATIC_UV_LIBS)
 $(BUILD)/static/bin/%: private CRYPTO_LIBS = $(STATIC_CRYPTO_LIBS)
-$(BUILD)/static/bin/%: $(BUILD)/cmd/%.o $(BUILD)/lib/base/os/static.o $(BUILD)/cmd/%.a | $(BUILD)/layers
+$(BUILD)/static/bin/%: $(BUILD)/cmd/%/main.o $(BUILD)/lib/base/os/static.o $(BUILD)/cmd/%.a | $(BUILD)/layers
 	@mkdir -p $(@D)
 	$(Q)$(LINK_COMMAND) 2>$(BUILD)/static/$*.log || { cat $(BUILD)/static/$*.log >&2; exit 1; }
 	@grep -v -e ': in function ' -e ' in statically linked applications ' $(BUILD)/static/$*.log >&2; rm $(BUILD)/static/$*.log
 	$(BUILT)
 
-$(BUILD)/lib/%.a: $$(call objects_of,$$*) Makefile
+$(BUILD)/lib/%.a: $$(call objects_of,lib/$$*) Makefile
 	$(ARCHIVE)
 
-$(BUILD)/layers: lib/layers.awk lib/modules $(LIB_FILES) $(wildcard cmd/*.c)
+$(BUILD)/layers: lib/layers.awk lib/modules $(C_FILES)
 	@mkdir -p $(@D) && awk -f $^ >&2 && touch $@
 
 all: $(BUILD)/symbols
-$(BUILD)/symbols: lib/layers.awk lib/modules $(OBJECTS) $(TOOLS:%=$(BUILD)/cmd/%.o) \
-		$(if $(filter simtime,$(TOOLS)),$(call objects_of,simtime))
+$(BUILD)/symbols: lib/layers.awk lib/modules $(OBJECTS) $(TOOLS:%=$(BUILD)/cmd/%/main.o) \
+		$(if $(filter simtime,$(TOOLS)),$(call objects_of,cmd/simtime))
 	@(cd $(BUILD) && $(NM) -A -g $(patsubst $(BUILD)/%,%,$(filter %.o,$^))) >$@.new && awk -f $< lib/modules $@.new >&2 && mv $@.new $@
 
-$(patsubst %.c,$(BUILD)/%,$(wildcard tests/netfault/unit/unsynced*.c)): $(call objects_of,simtime)
+$(patsubst %.c,$(BUILD)/%,$(wildcard tests/netfault/unit/unsynced*.c)): $(call objects_of,cmd/simtime)
 
 # What begins with #! can be run.
 COPY = $(Q)install -D -m $$(head -c 2 $< | grep -q '\#!' && echo 755 || echo 644) $< $@
-$(BUILD)/share/faultline/%.bash: lib/share/bats/%.bash
+$(BUILD)/share/faultline/%.bash: cmd/faultline/bats/%.bash
 	$(COPY)
-$(SCRIPTS_TO:%=$(BUILD)/%): $(BUILD)/bin/%: cmd/%
+$(SCRIPTS_TO:%=$(BUILD)/%): $(BUILD)/bin/%: cmd/$$*/$$*
 	$(COPY)
-$(HOST_FILES:lib/share/host/%=$(BUILD)/share/faultline/%): $(BUILD)/share/faultline/%: lib/share/host/%
+$(HOST_FILES:cmd/faultline-host/%=$(BUILD)/share/faultline/%): $(BUILD)/share/faultline/%: cmd/faultline-host/%
 	$(COPY)
-$(EXAMPLES:lib/share/%=$(BUILD)/share/faultline/%): $(BUILD)/share/faultline/%: lib/share/%
+$(EXAMPLES:cmd/%=$(BUILD)/share/%): $(BUILD)/share/%: cmd/%
+	$(COPY)
+$(BUILD)/share/faultline/tool.sh: lib/share/tool.sh
 	$(COPY)
 
 $(BATS_LINKS:%=$(BUILD)/%): $(BUILD)/share/faultline/faultline.bash
@@ -256,7 +259,7 @@ $(BUILD)/%.o: %.c $(BUILD)/flags
 	$(Q)$(CC) $(ALL_CFLAGS) -MMD -MP -c -o $@ $<
 
 # The assembler embeds the player's page, so the compiler does not list these files, and ccache would not notice a change.
-PLAYER_PAGE = lib/spacetime/player/page
+PLAYER_PAGE = cmd/spacetime/player/page
 $(BUILD)/$(PLAYER_PAGE)/assets.o: $(wildcard $(PLAYER_PAGE)/*.html $(PLAYER_PAGE)/*.css $(PLAYER_PAGE)/*.js)
 $(BUILD)/$(PLAYER_PAGE)/assets.o: export CCACHE_DISABLE = 1
 
@@ -272,7 +275,7 @@ $(MUTANT_DIR)/patched: tests/node/mutants/$(MUTANT).patch $(MUTANT_SOURCES)
 $(MUTANT_OBJECTS): $(MUTANT_DIR)/%.o: $(MUTANT_DIR)/patched $(BUILD)/flags
 	$(Q)$(CC) $(ALL_CFLAGS) -MMD -MP -c -o $@ $(MUTANT_DIR)/$*.c
 
-$(MUTANT_DIR)/bin/%: $(BUILD)/cmd/%.o $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
+$(MUTANT_DIR)/bin/%: $(BUILD)/cmd/%/main.o $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
 	$(LINK)
 
 $(MUTANT_DIR)/tests/node/sim/sim: $(SIM_OBJECTS) $(MUTANT_OBJECTS) $(BUILD)/libfaultline.a
@@ -286,9 +289,8 @@ endif
 # The test build for the search (tests/node/search): the limits are knobs (lib/core/kit/knob.h).
 SEARCH         = $(BUILD)/search
 SEARCH_TOOLS   = raft-node paxos-node kv netfault
-SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base core/flow core/kit core/paxos core/raft format/log kv node) \
-	lib/format/redis_value.c, \
-	$(filter-out lib/kv/redis/%,$(SOURCES)))
+SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base client core/flow core/kit core/paxos core/raft format/log node) \
+	lib/format/redis_value.c $(patsubst %,cmd/%/%,kv paxos-node raft-node),$(SOURCES))
 SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
 
 $(SEARCH)/%.o: %.c $(BUILD)/flags
@@ -296,15 +298,15 @@ $(SEARCH)/%.o: %.c $(BUILD)/flags
 	$(Q)$(SEARCH_CC) $<
 
 # A source that does not include knob.h compiles to the same code in both builds.
-$(SEARCH)/lib/%.o: $(BUILD)/lib/%.o
+$(SEARCH_SOURCES:%.c=$(SEARCH)/%.o): $(SEARCH)/%.o: $(BUILD)/%.o
 	@mkdir -p $(@D)
-	$(Q)if grep -q kit/knob.h $(<:.o=.d); then $(SEARCH_CC) lib/$*.c; else cp $< $@; fi
+	$(Q)if grep -q kit/knob.h $(<:.o=.d); then $(SEARCH_CC) $*.c; else cp $< $@; fi
 
 $(SEARCH)/knobs.a: $(SEARCH_SOURCES:%.c=$(SEARCH)/%.o) Makefile
 	$(ARCHIVE)
 
 # The usual library comes last, for what kv needs besides.
-$(SEARCH)/bin/%: $(SEARCH)/cmd/%.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
+$(SEARCH)/bin/%: $(SEARCH)/cmd/%/main.o $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
 	$(LINK)
 
 # The conductor, and its nodes, which have tests/node/search/virtual in place of libuv.  Static ones start faster.
@@ -315,7 +317,7 @@ VIRTUAL_LINK    = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(if $(SAN),,-static) -o $@
 SEARCH_PROGRAMS = $(SEARCH_TOOLS:%=bin/%) virtual/raft-node virtual/paxos-node
 SEARCH_CONDUCTOR = $(SEARCH)/search $(SEARCH)/virtual/raft-node $(SEARCH)/virtual/paxos-node
 
-$(SEARCH)/virtual/%: $(SEARCH)/cmd/%.o $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a
+$(SEARCH)/virtual/%: $(SEARCH)/cmd/%/main.o $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a
 	@mkdir -p $(@D)
 	$(Q)$(VIRTUAL_LINK)
 
@@ -327,19 +329,19 @@ ifdef SEARCH_MUTANT
 PLANTED         = $(SEARCH)/mutants/$(SEARCH_MUTANT)
 PLANTED_PATCH   = tests/node/search/mutants/$(SEARCH_MUTANT).patch
 PLANTED_SOURCES = $(shell sed -n 's|^+++ b/||p' $(PLANTED_PATCH))
-PLANTED_OBJECTS = $(patsubst %.c,$(PLANTED)/%.o,$(filter lib/%.c,$(PLANTED_SOURCES)))
+PLANTED_OBJECTS = $(patsubst %.c,$(PLANTED)/%.o,$(filter $(PARTS),$(PLANTED_SOURCES)))
 
-$(PLANTED)/patched: $(PLANTED_PATCH) $(PLANTED_SOURCES) $(SEARCH_TOOLS:%=cmd/%.c)
+$(PLANTED)/patched: $(PLANTED_PATCH) $(PLANTED_SOURCES) $(SEARCH_TOOLS:%=cmd/%/main.c)
 	@rm -rf $(@D) && mkdir -p $(@D) && cp --parents $(filter-out $<,$^) $(@D) && patch -s -F 1 -d $(@D) -p 1 <$< && touch $@
 
-$(PLANTED_OBJECTS) $(SEARCH_TOOLS:%=$(PLANTED)/cmd/%.o): $(PLANTED)/%.o: $(PLANTED)/patched $(BUILD)/flags
+$(PLANTED_OBJECTS) $(SEARCH_TOOLS:%=$(PLANTED)/cmd/%/main.o): $(PLANTED)/%.o: $(PLANTED)/patched $(BUILD)/flags
 	$(Q)$(SEARCH_CC) $(PLANTED)/$*.c
 
-$(PLANTED)/bin/%: $(PLANTED)/cmd/%.o $(PLANTED_OBJECTS) $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
+$(PLANTED)/bin/%: $(PLANTED)/cmd/%/main.o $(PLANTED_OBJECTS) $(SEARCH)/knobs.a $(BUILD)/libfaultline.a
 	$(LINK)
 
-$(PLANTED)/virtual/%: $(PLANTED)/cmd/%.o $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a \
-		$(filter-out $(PLANTED)/lib/kv/% $(PLANTED)/lib/netfault/%,$(PLANTED_OBJECTS))
+$(PLANTED)/virtual/%: $(PLANTED)/cmd/%/main.o $(VIRTUAL_OBJECTS) $(SEARCH)/knobs.a \
+		$(filter-out $(addprefix $(PLANTED)/,lib/client/% cmd/kv/% cmd/netfault/%),$(PLANTED_OBJECTS))
 	@mkdir -p $(@D)
 	$(Q)$(VIRTUAL_LINK)
 endif
@@ -418,11 +420,11 @@ html: deps  ## render the manual into build/html
 
 # A core calls memory functions alone: no I/O, clock, random source, locale or environment.
 PURE_CALLS = aligned_alloc|_GLOBAL_OFFSET_TABLE_|__tls_get_addr|malloc|calloc|realloc|free|mem[a-z]+|str(n?cmp|n?len|chr)|__assert_fail|__stack_chk_fail|bcmp
-check-pure: $(call objects_of,core) $(BUILD)/lib/core/kit.a
+check-pure: $(call objects_of,$(PURE)) $(BUILD)/lib/core/kit.a
 	@$(if $(SAN),exit 0;) for m in $(PURE); do \
-		$(LD) -r -o $(BUILD)/$$m.pure.o $$(printf '%s\n' $^ | grep /core/$$m/) $(filter %.a,$^) || exit 1; \
+		$(LD) -r -o $(BUILD)/$$m.pure.o $$(printf '%s\n' $^ | grep /$$m/) $(filter %.a,$^) || exit 1; \
 		calls=$$(nm -u $(BUILD)/$$m.pure.o | awk '{ print $$2 }' | grep -vxE '$(PURE_CALLS)'); \
-		[ -z "$$calls" ] || { echo "lib/core/$$m is not pure, it calls:" $$calls >&2; exit 1; }; done
+		[ -z "$$calls" ] || { echo "$$m is not pure, it calls:" $$calls >&2; exit 1; }; done
 
 deps:  ## install the packages that building and the demo need (with apt), or name the missing ones
 	@tests/tools/packages $(PACKAGES)
@@ -498,7 +500,7 @@ build/fuzz/paxos build/fuzz/raft $(BUILD)/tests/fuzz/paxos $(BUILD)/tests/fuzz/r
 CORES   = raft paxos ring fault lin
 LIBRARY = lib/libfaultline.a lib/pkgconfig/faultline.pc
 OBJCOPY ?= objcopy
-CORE_OBJECTS = $(foreach m,$(CORES) kit,$(call objects_of,core/$m))
+CORE_OBJECTS = $(foreach m,$(CORES) kit,$(call objects_of,lib/core/$m))
 
 all: $(LIBRARY:%=$(BUILD)/%)
 
@@ -528,7 +530,7 @@ install: all install-folders  ## install under PREFIX (/usr/local), with pages, 
 	install -m 755 $(TOOLS:%=$(BUILD)/bin/%) $(SCRIPTS_TO:%=$(BUILD)/%) $(TO)/bin
 	for f in $(BATS_LINKS); do cp -P $(BUILD)/$$f $(TO)/$$f || exit 1; done
 	for f in $(BATS_PARTS) $(HOST_FILES_TO); do install -m $$(stat -c %a $(BUILD)/$$f) $(BUILD)/$$f $(TO)/$$f || exit 1; done
-	for f in $(SERVICES_TO); do sed s'|@PREFIX@|'$(UNIT_PREFIX)'|g' lib/share/host/$${f##*/} >$(TO)/$$f || exit 1; done
+	for f in $(SERVICES_TO); do sed s'|@PREFIX@|'$(UNIT_PREFIX)'|g' cmd/faultline-host/$${f##*/} >$(TO)/$$f || exit 1; done
 	for p in $(PAGES); do install -m 644 $$p $(TO)/share/$$p || exit 1; done
 	for f in $(FUNCTIONS); do ln -sf $${f%:*}.3 $(TO)/share/man/man3/$${f#*:}.3 || exit 1; done
 	install -m 644 $(GUIDES) $(TO)/share/$(GUIDE_DIR)

@@ -25,6 +25,8 @@ FILENAME == ARGV[1] {
 		next
 	if ($2 == "=") {
 		counts_as[$1] = $3
+	} else if ($2 == "~") {
+		uses_lib_as[$1] = $3
 	} else if ($2 == "+") {
 		for (i = 3; i <= NF; i++)
 			add_exception($1, $i)
@@ -38,14 +40,13 @@ FILENAME == ARGV[1] {
 
 # --- The rule ---
 
-# A file of cmd is at the top of its tool's folder: cmd/raft-node.c belongs to lib/node, and cmd/kv-redis.c to lib/kv.
-function path_in_lib(file,    tool) {
-	if (file !~ /^cmd\//)
-		return file
-	tool = substr(file, 5)
-	if (!sub(/^.*-node\..$/, "node", tool))
-		sub(/[-.].*/, "", tool)
-	return "lib/" tool "/" substr(file, 5)
+# Returns "lib", or a tool's folder such as "cmd/kv".
+function owner_of(path) {
+	return match(path, /^cmd\/[^\/]*/) ? substr(path, 1, RLENGTH) : "lib"
+}
+
+function is_main(file) {
+	return file ~ /^cmd\/[^\/]*\/main\.[co]$/
 }
 
 # Returns the first name of the path below this folder.
@@ -82,6 +83,8 @@ function usable_modules(folder, module,    list, i) {
 
 # The header is used from outside each of its modules below this folder.
 function privacy_breach(folder, header,    module, public) {
+	if (header !~ /\.h$/)
+		return ""
 	for (; folder != header; folder = folder "/" child_of(folder, header)) {
 		module = module_of(folder, header)
 		public = folder "/" module "/" module ".h"
@@ -91,13 +94,11 @@ function privacy_breach(folder, header,    module, public) {
 	return ""
 }
 
-# Returns why the file may not use the other one, or "" if it may.  The folder in which their paths part decides that.
-function breach(file, used,    is_command, folder, from, to) {
-	is_command = file ~ /^cmd\//
-	file = path_in_lib(file)
-	for (folder = "lib"; child_of(folder, file) == child_of(folder, used) && folder != file; )
+# For two files of one owner.  The folder in which their paths part decides.
+function order_breach(file, used,    folder, from, to) {
+	for (folder = owner_of(file); child_of(folder, file) == child_of(folder, used) && folder != file; )
 		folder = folder "/" child_of(folder, file)
-	if (!(folder in is_listed) || is_exception(file, used))
+	if (!(folder in is_listed))
 		return ""
 	from = module_of(folder, file)
 	to = module_of(folder, used)
@@ -105,9 +106,23 @@ function breach(file, used,    is_command, folder, from, to) {
 		return ""
 	if (!((folder, to) in rank))
 		return describe(folder, to) " is not listed"
-	if (rank[folder, to] > highest[folder, from] && !(is_command && folder != "lib"))
+	if (rank[folder, to] > highest[folder, from] && !is_main(file))
 		return "in " folder ", this file may use only " usable_modules(folder, from)
-	return used ~ /\.h$/ ? privacy_breach(folder, used) : ""
+	return privacy_breach(folder, used)
+}
+
+# Returns why the file may not use the other one, or "" if it may.
+function breach(file, used,    part) {
+	if (is_exception(file, used))
+		return ""
+	if (owner_of(file) == owner_of(used))
+		return order_breach(file, used)
+	if (owner_of(used) != "lib")
+		return "only " owner_of(used) " may use its files; shared code belongs in lib"
+	for (part in uses_lib_as)
+		if (index(file, part "/") == 1 && !is_main(file))
+			return order_breach(uses_lib_as[part] "/file", used)
+	return privacy_breach("lib", used)
 }
 
 function report(place, why) {
@@ -120,12 +135,12 @@ function report(place, why) {
 # --- Sources ---
 
 function check_listed(file,    folder) {
-	for (folder = "lib"; folder != file; folder = folder "/" child_of(folder, file))
+	for (folder = owner_of(file); folder != file; folder = folder "/" child_of(folder, file))
 		if (folder in is_listed && !((folder, module_of(folder, file)) in rank))
 			report(file, describe(folder, module_of(folder, file)) " is not listed")
 }
 
-FNR == 1 && FILENAME ~ /^lib\/.*\.[ch]$/ {
+FNR == 1 && FILENAME ~ /\.[ch]$/ {
 	check_listed(FILENAME)
 }
 
@@ -133,10 +148,10 @@ FNR == 1 && FILENAME ~ /^lib\/.*\.[ch]$/ {
 	header = $0
 	sub(/^[ \t]*#[ \t]*include[ \t]*/, "", header)
 	sub(/[ \t].*/, "", header)
-	if (header ~ /^</ && header !~ /[<\/]lib\//)
+	if (header ~ /^</ && header !~ /[<\/](cmd|lib)\//)
 		next
 	place = FILENAME ":" FNR ": #include " header
-	if (header !~ /^"lib\/.*"$/ || header ~ /\/\.*\//)
+	if (header !~ /^"(cmd|lib)\/.*"$/ || header ~ /\/\.*\//)
 		report(place, "write the path from the top of the repository, as in \"lib/base/buf.h\"")
 	else
 		report(place, breach(FILENAME, substr(header, 2, length(header) - 2)))
@@ -149,7 +164,7 @@ FILENAME !~ /\.[ch]$/ {
 	sub(/:.*/, "", object)
 	if ($2 == "U")
 		uses[object, $3]
-	else if ($2 ~ /^[TDBR]$/ && object ~ /^lib\//)
+	else if ($2 ~ /^[TDBR]$/ && !is_main(object))
 		definers[$3] = definers[$3] " " object
 }
 

@@ -1,7 +1,7 @@
 /*
  * err: how a tool speaks on stderr and how it ends.
  *
- * For cmd/ and the modules that run a tool (lib/hashring, lib/node).  The other
+ * For cmd/ and the modules that run a tool (cmd/hashring, lib/node).  The other
  * modules return an error and print nothing.
  */
 #ifndef BASE_ERR_H

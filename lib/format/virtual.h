@@ -31,7 +31,7 @@
  */
 #define VIRTUAL_KILL (UINT64_MAX - 1)
 
-/* With the default cost of a look, the polls of a polling loop grow up to this duration (lib/simtime/scheduler/stretch.c). */
+/* With the default cost of a look, the polls of a polling loop grow up to this duration (cmd/simtime/scheduler/stretch.c). */
 enum { VIRTUAL_LOOK_NS = 10000, VIRTUAL_POLL_NS_MAX = 5000000 };
 
 /* "FD:SEED:LOOK_NS:START_UNIX_NS". With FD -1, time is real and only file changes are traced (lib/format/unsynced). */

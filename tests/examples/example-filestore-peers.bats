@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The example `filestore`: hosts that ssh reaches, races between its commands, lost leases and many chunks.
 # bats file_tags=tool:faultline,tier:peers
-# inputs: faultline hashring kv netfault raft-node build/share/faultline/examples/filestore* lib/share/examples
+# inputs: faultline hashring kv netfault raft-node build/share/faultline/examples/filestore* cmd/faultline/examples
 
 load filestore.bash
 
@@ -291,7 +291,7 @@ by_ssh() {
 @test "a file or stream with the greatest number of chunks is stored, and one more chunk is refused" {
 	# The real limit takes minutes to reach, so a copy of the scripts gets a lower one.
 	mkdir lowered
-	cp "$BATS_TEST_DIRNAME"/../../lib/share/examples/filestore* lowered
+	cp "$BATS_TEST_DIRNAME"/../../cmd/faultline/examples/filestore* lowered
 	sed -i 's/FILE_CHUNKS_MAX=180000$/FILE_CHUNKS_MAX=400/' lowered/filestore-file
 	head -c 800 /dev/zero >largest
 	head -c 801 /dev/zero >larger

@@ -497,8 +497,8 @@ examples() {
 	run --separate-stderr "$bin/faultline" --help
 	assert_success
 	assert_equal "$stderr" ''
-	for tool in "$top"/cmd/*.c; do
-		assert_line --regexp "^  $(basename "$tool" .c) +[a-z]"
+	for tool in "$top"/cmd/*/main.c; do
+		assert_line --regexp "^  $(basename "${tool%/*}") +[a-z]"
 	done
 	assert_equal "$(awk 'length > 80' <<<"$output")" ''
 	assert_equal "$("$bin/faultline" --version)" "$("$bin/kv" --version | sed s/kv/faultline/)"

@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # The scripts of man/guide/pipes.md, as the guide prints them, under load and with each node killed.
 # bats file_tags=tool:faultline,tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized,second-long
-# inputs: $NODE hashring kv kvload lincheck netfault lib/share/examples/pipes-fifo lib/share/examples/pipes-shards
-# inputs: lib/share/examples/pipes-socat man/guide/pipes.md tests/fixtures/kill/slow-unblock.c
+# inputs: $NODE hashring kv kvload lincheck netfault cmd/faultline/examples/pipes-fifo cmd/faultline/examples/pipes-shards
+# inputs: cmd/faultline/examples/pipes-socat man/guide/pipes.md tests/fixtures/kill/slow-unblock.c
 # shellcheck disable=SC2030,SC2031,SC2154 # each test has its own variables; `run` sets stderr, and eventually.bash patience
 
 bats_require_minimum_version 1.5.0
@@ -68,7 +68,7 @@ assert_linearizable() {
 
 @test "the guide shows the installed scripts" {
 	for script in pipes-{fifo,socat,shards}; do
-		diff "$script" "$top/lib/share/examples/$script"
+		diff "$script" "$top/cmd/faultline/examples/$script"
 	done
 }
 

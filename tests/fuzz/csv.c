@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "lib/base/err.h"
-#include "lib/hashring/input/csv.h"
+#include "cmd/hashring/input/csv.h"
 #include "tests/fuzz/fuzz.h"
 
 static const uint8_t *record_end_by_bytes(const uint8_t *at, const uint8_t *end)

@@ -6,8 +6,8 @@
  * A shorter line executes the commands so far.  A thread serves the requests from a real store.
  */
 #include "lib/base/err.h"
-#include "lib/kv/redis/rounds/round.h"
-#include "lib/kv/redis/commands/script/scripts.h"
+#include "cmd/kv-redis/rounds/round.h"
+#include "cmd/kv-redis/commands/script/scripts.h"
 #include "lib/node/keys/kv.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -3,7 +3,7 @@
 #include <assert.h>
 
 #include "lib/core/ring/envoy.h"
-#include "lib/hashring/config/like.h"
+#include "cmd/hashring/config/like.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/lincheck/history/foreign.h"
-#include "lib/lincheck/history/history.h"
+#include "cmd/lincheck/history/foreign.h"
+#include "cmd/lincheck/history/history.h"
 #include "lib/base/json/text.h"
 #include "tests/lib/exact.h"
 

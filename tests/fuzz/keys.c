@@ -12,7 +12,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "lib/hashring/input/keys.h"
+#include "cmd/hashring/input/keys.h"
 #include "tests/fuzz/fuzz.h"
 
 struct expected {

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/hashring/config/like.h"
+#include "cmd/hashring/config/like.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -5,7 +5,7 @@
  * Each line of an input is one byte for an action, and a name.  `a` and `b` give the name to that owner, `A` and `B` remove
  * all names of the owner, and `-` removes the name.  After each line, all names so far are looked up.
  */
-#include "lib/netfault/kit/names.h"
+#include "cmd/netfault/kit/names.h"
 #include "lib/base/json/wire.h"
 #include "tests/fuzz/fuzz.h"
 

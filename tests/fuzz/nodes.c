@@ -13,7 +13,7 @@
 
 #include <sodium.h>
 
-#include "lib/hashring/layout/state.h"
+#include "cmd/hashring/layout/state.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_nodes(struct nodes *nodes)

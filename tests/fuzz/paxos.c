@@ -3,8 +3,8 @@
  * libFuzzer: no line between Paxos nodes, and none of a client, ends a node or has it say what is no message: see node.h.  The node
  * votes from its start on, or is one that has to hear of the others first; it may be no acceptor, or no proposer.
  */
-#include "lib/node/paxos/codec/message.h"
-#include "lib/node/paxos/driver.h"
+#include "cmd/paxos-node/codec/message.h"
+#include "cmd/paxos-node/driver.h"
 
 #include "tests/fuzz/node.h"
 

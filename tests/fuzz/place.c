@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/hashring/layout/place.h"
+#include "cmd/hashring/layout/place.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,6 +1,6 @@
 /* tags=tool:spacetime,tier:quick */
 /* libFuzzer: any trace becomes a page and an animation, and no text from it becomes a script element. */
-#include "lib/spacetime/player/player.h"
+#include "cmd/spacetime/player/player.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 /*
  * libFuzzer: no line between Raft nodes, and none of a client, ends a node or has it say what is no message: see node.h.
  */
-#include "lib/node/raft/codec.h"
-#include "lib/node/raft/driver.h"
+#include "cmd/raft-node/codec.h"
+#include "cmd/raft-node/driver.h"
 
 #include "tests/fuzz/node.h"
 

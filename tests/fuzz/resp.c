@@ -8,10 +8,10 @@
 
 #include "lib/base/json/canon.h"
 #include "lib/base/cli/value.h"
-#include "lib/kv/redis/data/encoding.h"
-#include "lib/kv/redis/protocol/limits.h"
-#include "lib/kv/redis/protocol/pattern.h"
-#include "lib/kv/redis/protocol/resp.h"
+#include "cmd/kv-redis/data/encoding.h"
+#include "cmd/kv-redis/protocol/limits.h"
+#include "cmd/kv-redis/protocol/pattern.h"
+#include "cmd/kv-redis/protocol/resp.h"
 #include "tests/fuzz/fuzz.h"
 
 enum {

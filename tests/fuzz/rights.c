@@ -6,7 +6,7 @@
  * foreign keys, a foreign lock and a foreign session.  Both must reply alike, and the foreign data must stay.
  * The whole input is also parsed as rules.
  */
-#include "lib/netfault/rights/guard.h"
+#include "cmd/netfault/rights/guard.h"
 #include "lib/node/keys/kv.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/lib/filter_model.h"

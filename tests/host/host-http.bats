@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # faultline-host with http-port: the probes, the metrics, and bad requests.
 # bats file_tags=tool:faultline-host,tier:peers
-# inputs: faultline-certs faultline-host kv netfault raft-node lib/share/host/alerts.yml
+# inputs: faultline-certs faultline-host kv netfault raft-node cmd/faultline-host/alerts.yml
 # shellcheck disable=SC2030,SC2031,SC2154  # host.bash sets the ports and `started`
 
 bats_require_minimum_version 1.5.0
@@ -99,7 +99,7 @@ has_series() { curl -s --noproxy '*' "http://$(address_of n9):24590/api/v1/query
 	start_single
 	cat >prometheus.yml <<-.
 		global: {scrape_interval: 1s, evaluation_interval: 1s}
-		rule_files: [$BATS_TEST_DIRNAME/../../lib/share/host/alerts.yml]
+		rule_files: [$BATS_TEST_DIRNAME/../../cmd/faultline-host/alerts.yml]
 		scrape_configs: [{job_name: faultline, static_configs: [{targets: ['$(address_of n1):$FAULTLINE_SETTING_HTTP_PORT']}]}]
 	.
 	prometheus --config.file prometheus.yml --storage.tsdb.path tsdb --web.listen-address "$(address_of n9):24590" 2>prometheus.log 3>&- &

@@ -94,7 +94,7 @@ hosts_prepare() {
 	[ -z "${HOSTS_ROOT-}" ] || return 0
 	cp -r "$bin" "$dir/package/bin"
 	cp -r "$bin/../share" "$dir/package/share"
-	cp -r "$here/../../../lib/share/host" "$dir/package/host"
+	cp -r "$here/../../../cmd/faultline-host" "$dir/package/host"
 	cp "$here/apt" "$here/systemctl" "$dir/package"
 }
 

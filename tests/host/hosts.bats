@@ -3,7 +3,7 @@
 # what it does: `apt install` copies the files of the package, and systemctl does what the units say (hosts/apt, hosts/systemctl).
 # `tests/long/deb/run hosts` runs the same tests with the real package under systemd.
 # bats file_tags=tool:faultline-host,tier:peers,slow
-# inputs: build/bin build/share lib/share/host man/man7/faultline-hosts.7 tests/host/hosts
+# inputs: build/bin build/share cmd/faultline-host man/man7/faultline-hosts.7 tests/host/hosts
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

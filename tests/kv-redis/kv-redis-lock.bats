@@ -3,7 +3,7 @@
 # bats file_tags=tool:kv-redis,tool:netfault,tool:simtime,tier:peers
 # inputs: faultline faultline-host kv kv-redis lincheck netfault paxos-node raft-node simtime spacetime
 # inputs: build/share/faultline/examples/hosts-kv-redis build/share/faultline/examples/hosts-lock
-# inputs: build/share/faultline/examples/hosts-sentinel build/share/faultline/examples/lock-client lib/share/examples/hosts-lock
+# inputs: build/share/faultline/examples/hosts-sentinel build/share/faultline/examples/lock-client cmd/faultline/examples/hosts-lock
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -101,7 +101,7 @@ has_one_holder() {
 @test "hosts-lock reports a missing program or a wrong argument in one line" {
 	mkdir bin
 	ln -s "$(command -v netfault)" "$(command -v dirname)" "$(command -v realpath)" bin
-	run -2 env PATH="$PWD/bin" "$BATS_TEST_DIRNAME/../../lib/share/examples/hosts-lock" sentinel
+	run -2 env PATH="$PWD/bin" "$BATS_TEST_DIRNAME/../../cmd/faultline/examples/hosts-lock" sentinel
 	assert_output "hosts-lock: cannot run 'redis-server --version': install redis-server"
 	run -2 faultline hosts-lock safe
 	assert_output 'usage: hosts-lock sentinel|raft-node|paxos-node [NETFAULT-OPTION...]'

@@ -3,7 +3,7 @@
 # bats file_tags=tool:kv-redis,tool:netfault,tool:simtime,tier:peers
 # inputs: faultline faultline-host kv kv-redis kvload lincheck netfault paxos-node raft-node simtime spacetime
 # inputs: build/share/faultline/examples/hosts-kv-redis build/share/faultline/examples/hosts-sentinel
-# inputs: lib/share/examples/hosts-kv-redis lib/share/examples/hosts-sentinel
+# inputs: cmd/faultline/examples/hosts-kv-redis cmd/faultline/examples/hosts-sentinel
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -84,7 +84,7 @@ loses_no_write() {
 }
 
 @test "hosts-kv-redis has the workload, the faults and the checker of hosts-sentinel" {
-	options() { grep -E -e '--(clients|nemesis|judge) ' "$BATS_TEST_DIRNAME/../../lib/share/examples/$1" | sed 's/ -- .*//'; }
+	options() { grep -E -e '--(clients|nemesis|judge) ' "$BATS_TEST_DIRNAME/../../cmd/faultline/examples/$1" | sed 's/ -- .*//'; }
 	run -0 options hosts-sentinel
 	assert_equal "${#lines[@]}" 3
 	assert_output "$(options hosts-kv-redis)"

@@ -2,12 +2,12 @@
 # kv watch --initial: the current keys, and then their changes.  NODE names the tool that the nodes are.
 # shellcheck disable=SC2154,SC2016 # run sets stderr, cluster_wait_leader the leader; sh expands the quoted commands
 # bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:quick,each-protocol
-# inputs: $NODE kv netfault lib/share/bats man/man1/kv.1
+# inputs: $NODE kv netfault cmd/faultline/bats man/man1/kv.1
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
-load ../../lib/share/bats/faultline.bash
+load ../../cmd/faultline/bats/faultline.bash
 
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)

@@ -3,12 +3,12 @@
 # is set.
 # shellcheck disable=SC2154     # bats sets stderr, cluster_wait_leader the leader
 # bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:rest,each-protocol,sanitized-long
-# inputs: $NODE kv kvload netfault lib/share/bats
+# inputs: $NODE kv kvload netfault cmd/faultline/bats
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
 bats_load_library bats-assert
-load ../../lib/share/bats/faultline.bash
+load ../../cmd/faultline/bats/faultline.bash
 
 setup() {
 	bin=$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd)

@@ -14,8 +14,8 @@ in_image() { podman run --rm faultline "$@"; }
 deny() { jq --arg call "$1" '.syscalls |= map(.names -= [$call] | select(.names != []))' /usr/share/containers/seccomp.json; }
 
 @test "the image has every tool and its page, no compiler, and an ordinary user" {
-	for tool in "$top"/cmd/* faultline; do
-		in_image "$(basename "$tool" .c)" --version
+	for tool in "$top"/cmd/*; do
+		in_image "${tool##*/}" --version
 	done
 	run -0 in_image sh -ec 'for page; do man "${page##*.}" "$(basename "${page%.*}")" | grep -c .; done' sh "$top"/man/man*/*.[1-9]
 	refute_line --regexp '[^0-9]'

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The commands of the guide findings.md, and the same faults on faultline's own hosts.
 # bats file_tags=tool:netfault,tier:long,unsanitized,slow
-# inputs: build/bin build/share lib/share/examples man/guide/findings.md tests/bench/published
+# inputs: build/bin build/share cmd/faultline/examples man/guide/findings.md tests/bench/published
 
 # shellcheck disable=SC2154 # setup.bash sets top
 load ../lib/setup

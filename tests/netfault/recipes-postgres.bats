@@ -2,7 +2,7 @@
 # The recipe hosts-postgres with a real PostgreSQL primary and replica.  RUNS=20 compares 20 runs of a seed instead of 2.
 # shellcheck disable=SC2154 # bats sets stderr
 # bats file_tags=tool:netfault,tool:simtime,tier:peers
-# inputs: kvload lincheck netfault simtime spacetime lib/share/examples/hosts-postgres
+# inputs: kvload lincheck netfault simtime spacetime cmd/faultline/examples/hosts-postgres
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -10,7 +10,7 @@ bats_load_library bats-assert
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" TMPDIR=$BATS_FILE_TMPDIR # for the result of initdb
-	recipe=$BATS_TEST_DIRNAME/../../lib/share/examples/hosts-postgres
+	recipe=$BATS_TEST_DIRNAME/../../cmd/faultline/examples/hosts-postgres
 	cd "$BATS_TEST_TMPDIR" || return
 }
 

@@ -3,7 +3,7 @@
 # bats file_tags=tool:netfault,tool:simtime,tier:peers
 # inputs: README.md faultline kvload lincheck netfault simtime spacetime build/share/faultline/examples/hosts-postgres
 # inputs: build/share/faultline/examples/hosts-postgres-txn build/share/faultline/examples/hosts-redis
-# inputs: build/share/faultline/examples/hosts-sentinel lib/share/examples man/guide tests/project/guide.bash
+# inputs: build/share/faultline/examples/hosts-sentinel cmd/faultline/examples man/guide tests/project/guide.bash
 # inputs: tests/tools/man-examples
 
 bats_require_minimum_version 1.5.0
@@ -42,7 +42,7 @@ repeats() {
 
 @test "hosts-redis, copied to a path with a space and a quote: everysec loses a write, and always does not" {
 	mkdir "it's mine"
-	cp "$top/lib/share/examples/hosts-redis" "it's mine/recipe"
+	cp "$top/cmd/faultline/examples/hosts-redis" "it's mine/recipe"
 	loses_only_if_unsafe "./it's mine/recipe"
 }
 
@@ -65,7 +65,7 @@ repeats() {
 	mkdir bin
 	ln -s "$FAULTLINE_BIN/netfault" bin
 	for recipe in hosts-redis hosts-sentinel; do
-		run -2 env PATH="$PWD/bin" "$top/lib/share/examples/$recipe" safe
+		run -2 env PATH="$PWD/bin" "$top/cmd/faultline/examples/$recipe" safe
 		assert_output "$recipe: cannot find 'redis-server': install redis-server, or add it to PATH"
 		run -2 faultline "$recipe" save
 		assert_output "usage: $recipe safe|unsafe [NETFAULT-OPTION...]"
@@ -82,12 +82,12 @@ repeats() {
 }
 
 @test "the guide lists every recipe, and the README names only recipes that exist" {
-	for recipe in "$top"/lib/share/examples/hosts-*; do
+	for recipe in "$top"/cmd/faultline/examples/hosts-*; do
 		grep -q "^| \`${recipe##*/}\` " "$top/man/guide/real-servers.md"
 	done
 	names=$(grep -oE 'faultline hosts-[a-z]+' "$top/README.md")
 	while read -r _ recipe; do
-		[ -x "$top/lib/share/examples/$recipe" ]
+		[ -x "$top/cmd/faultline/examples/$recipe" ]
 	done <<<"$names"
 }
 

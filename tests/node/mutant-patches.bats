@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The patches in tests/node/mutants still apply. `make mutants` plants each bug and checks that a test finds it.
 # bats file_tags=tool:project,tier:quick,unsanitized
-# inputs: lib tests/node/mutants
+# inputs: cmd lib tests/node/mutants
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The nodes' metrics and the shipped alerting rules, with the real promtool, node_exporter and Prometheus.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:peers
-# inputs: kv netfault paxos-node raft-node lib/share/host man/guide/operations.md tests/node/alert_cases.py
+# inputs: kv netfault paxos-node raft-node cmd/faultline-host man/guide/operations.md tests/node/alert_cases.py
 
 # shellcheck disable=SC2013,SC2016,SC2030,SC2031,SC2034,SC2154      # lists of words; literal $; node.bash sets variables
 
@@ -10,7 +10,7 @@ load metrics.bash
 
 setup() {
 	node_setup
-	rules=$top/lib/share/host/alerts.yml
+	rules=$top/cmd/faultline-host/alerts.yml
 	export FAULTLINE_METRICS_INCLUDE=$PWD/include
 	cat >include <<-END
 		# HELP faultline_certificate_expiry_timestamp_seconds Unix time at which the certificate expires.

@@ -22,7 +22,7 @@ setup() {
 
 @test "search: every knob that a seed can draw exists in the nodes" {
 	run comm -23 <(grep -ohE '"(knob )?[A-Z]+(_[A-Z]+)+' tests/node/search/*.c | sed 's/^"\(knob \)\?//' | sort -u) \
-		<({ grep -rohE 'KNOB\([A-Z_]+' lib | cut -c 6- && echo GLIBC_TUNABLES; } | sort -u)
+		<({ grep -rohE 'KNOB\([A-Z_]+' cmd lib | cut -c 6- && echo GLIBC_TUNABLES; } | sort -u)
 	assert_output ''
 }
 

@@ -29,9 +29,9 @@ new_imports() {
 
 @test "no tool imports a function that glibc 2.34 lacks" {
 	local source tools=()
-	for source in "$top"/cmd/*.c; do
-		source=${source##*/}
-		[ ! -e "$bin/${source%.c}" ] || tools+=("$bin/${source%.c}")
+	for source in "$top"/cmd/*/main.c; do
+		source=$(basename "${source%/*}")
+		[ ! -e "$bin/$source" ] || tools+=("$bin/$source")
 	done
 	old_symbols "$bin/hashring" >old
 	grep -qx strtol old

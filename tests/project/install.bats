@@ -22,21 +22,20 @@ from_build() {
 	prefix="$PWD/it's my home/.local"
 	from_build install PREFIX="$prefix"
 	assert_equal "$("$prefix/bin/hashring" -n a key)" 'key	a'
-	for tool in "$top"/cmd/*.c; do
-		[ -x "$prefix/bin/$(basename "$tool" .c)" ]
+	for tool in "$top"/cmd/*/main.c; do
+		[ -x "$prefix/bin/$(basename "${tool%/*}")" ]
 	done
-	for file in "$top"/cmd/faultline-* "$top"/lib/share/host/*; do
-		[ -e "$file" ] || continue
+	for file in "$top"/cmd/faultline-*/* "$top"/lib/share/tool.sh; do
 		name=$(basename "$file")
 		case $file in
-		*/cmd/*) [ -x "$prefix/bin/$name" ] ;;
+		*/faultline-certs | */faultline-host) [ -x "$prefix/bin/$name" ] ;;
 		*.service | *.timer) unit=$(<"$prefix/lib/systemd/system/$name") ;;
 		*) cmp "$file" "$prefix/share/faultline/$name" ;;
 		esac
 		# Systemd's words end at a space.
 		[[ ${unit:-} != *@PREFIX@* && ${unit:-} != *"my home"* ]]
 	done
-	for recipe in "$top"/lib/share/examples/hosts-*; do
+	for recipe in "$top"/cmd/faultline/examples/hosts-*; do
 		recipe=${recipe##*/}
 		run -0 "$prefix/bin/faultline" "$recipe" --help
 		assert_line --index 0 --regexp "^$recipe: "
@@ -99,7 +98,7 @@ from_build() {
 		# A part of it is enough, and quick.
 		env -u MAKEFLAGS make -s -C "$folder" BUILD=build SAN= CC="${CC:-cc}" CFLAGS='-O0 -g' CPPFLAGS='-DIN_CPPFLAGS=1' \
 			OBJECTS='build/lib/base/err.o build/lib/base/buf.o' \
-			build/libfaultline.a build/cmd/spacetime.o
+			build/libfaultline.a build/cmd/spacetime/main.o
 	done
 	diff -r here/build 'over there/build' --exclude=flags
 	grep -q -- -DIN_CPPFLAGS=1 here/build/flags

@@ -39,29 +39,48 @@ ordered() {
 }
 
 @test "a file may include from its own folder and from the layers below" {
-	includes cmd/raft-node.c '"lib/node/node.h"'
-	includes lib/netfault/realtime/tcp/a.c '"lib/format/plan/plan.h"'
+	includes cmd/raft-node/main.c '"lib/node/node.h"'
+	includes cmd/netfault/realtime/tcp/a.c '"lib/format/plan/plan.h"'
 	includes lib/format/a.c '"lib/base/buf.h"'
 	includes lib/core/lin/a.c '"lib/core/kit/heap.h"'
 }
 
 @test "any other header is refused with its line" {
-	run -1 includes cmd/kv.c '"lib/node/node.h"'
-	[[ $output == 'cmd/kv.c:2: #include "lib/node/node.h": in lib, this file may use only lib/kv, lib/format, '* ]]
+	run -1 includes lib/client/a.c '"lib/node/node.h"'
+	[[ $output == 'lib/client/a.c:2: #include "lib/node/node.h": in lib, this file may use only lib/client, lib/format, '* ]]
 	run -1 includes lib/base/a.c '"lib/format/names.h"'
 	run -1 includes lib/core/lin/a.c '"lib/core/ring/ring.h"'
-	for header in '<./lib/node/node.h>' MACRO '"lib/kv/../node/node.h"' '"lib/node/node.h" // not "lib/kv/a.h"'; do
-		run -1 includes lib/kv/a.c "$header"
+	for header in '<./lib/node/node.h>' '<cmd/netfault/a.h>' MACRO '"cmd/kv/../netfault/a.h"' '"cmd/netfault/a.h" // not "cmd/kv/a.h"'; do
+		run -1 includes cmd/kv/a.c "$header"
 	done
 }
 
-@test "a function from a higher layer or another tool is refused" {
-	calls lib/kv/a.o lib/base/b.o
-	calls cmd/paxos-node.o lib/node/paxos/b.o
-	run -1 calls lib/format/a.o lib/netfault/b.o
-	[[ $output == 'lib/format/a.o: f of lib/netfault/b.o: in lib, this file may use only lib/format, lib/base, lib/core '* ]]
-	run -1 calls lib/kv/a.o lib/spacetime/b.o
+@test "lib cannot use a tool, and no tool can use another one" {
+	local user
+	for user in lib/base/a lib/client/a lib/node/a cmd/kv-redis/a cmd/kv-redis/main cmd/kvload/a cmd/raft-node/main; do
+		run -1 includes "$user.c" '"cmd/kv/keys/b.h"'
+		[[ $output == "$user.c:2: "*': only cmd/kv may use its files; shared code belongs in lib '* ]]
+		run -1 calls "$user.o" cmd/kv/keys/b.o
+	done
+	run -1 includes cmd/raft-node/a.c '"cmd/paxos-node/driver.h"'
+	run -1 includes lib/core/lin/a.c '"cmd/lincheck/core/object/object.h"'
+}
+
+@test "a function from a higher layer is refused" {
+	calls cmd/kv/a.o lib/base/b.o
+	calls cmd/paxos-node/main.o cmd/paxos-node/b.o
+	run -1 calls lib/format/a.o lib/client/b.o
+	[[ $output == 'lib/format/a.o: f of lib/client/b.o: in lib, this file may use only lib/format, lib/base, lib/core '* ]]
 	run -1 calls lib/core/ring/a.o lib/base/b.o
+}
+
+@test "a private core may use only itself and the kit" {
+	includes cmd/lincheck/core/object/a.c '"lib/core/kit/search/b.h"'
+	calls cmd/lincheck/core/serial/a.o lib/core/kit/b.o
+	run -1 calls cmd/lincheck/core/serial/a.o lib/base/b.o
+	run -1 calls cmd/lincheck/core/object/a.o lib/core/lin/b.o
+	run -1 calls cmd/lincheck/core/serial/a.o cmd/lincheck/core/object/b.o
+	run -1 calls cmd/lincheck/core/serial/a.o cmd/lincheck/history/b.o
 }
 
 @test "a Raft rule cannot use an extension, and the state cannot use a rule" {
@@ -69,34 +88,31 @@ ordered() {
 	includes lib/core/raft/state/a.c '"lib/core/raft/raft.h"'
 	includes lib/core/raft/rules/a.c '"lib/core/kit/consensus/inflight.h"'
 	run -1 includes lib/core/raft/rules/a.c '"lib/core/raft/instance.h"'
-	run -1 includes lib/node/raft/a.c '"lib/core/raft/state/server.h"'
+	run -1 includes cmd/raft-node/a.c '"lib/core/raft/state/server.h"'
 	run -1 includes lib/core/kit/consensus/a.c '"lib/core/raft/raft.h"'
 }
 
 @test "the modules of hashring, kv and base may use only those before them" {
-	ordered lib/hashring input nodes config layout route report draw identify .
-	ordered lib/kv client command lock keys admin .
-	ordered lib/kv client redis .
-	run -1 calls lib/kv/redis/a.o lib/kv/command/b.o
-	run -1 calls lib/kv/admin/a.o lib/kv/redis/b.o
+	ordered cmd/hashring input nodes config layout route report draw identify .
+	ordered cmd/kv command lock keys admin .
 	ordered lib/base . json cli os
-	run -1 calls lib/hashring/config/envoy/a.o lib/hashring/layout/b.o
-	calls lib/hashring/config/envoy/a.o lib/hashring/config/b.o
-	calls cmd/kv-redis.o lib/kv/redis/commands/script/b.o
+	run -1 calls cmd/hashring/config/envoy/a.o cmd/hashring/layout/b.o
+	calls cmd/hashring/config/envoy/a.o cmd/hashring/config/b.o
+	calls cmd/kv-redis/main.o cmd/kv-redis/commands/script/b.o
 }
 
 @test "netfault's modules depend one way, and the command may use them all" {
-	ordered lib/netfault rights kit points network router evidence sandbox keep maelstrom cluster realtime report trial . seeds
-	ordered lib/netfault/realtime tls port ends tcp .
-	ordered lib/netfault/lockstep process observers turn .
-	run -1 calls lib/netfault/lockstep/a.o lib/netfault/realtime/b.o
-	run -1 calls lib/netfault/crashtest/a.o lib/netfault/cluster/b.o
-	calls cmd/netfault.o lib/netfault/realtime/tcp/b.o
+	ordered cmd/netfault rights kit points network router evidence sandbox keep maelstrom cluster realtime report trial . seeds
+	ordered cmd/netfault/realtime tls port ends tcp .
+	ordered cmd/netfault/lockstep process observers turn .
+	run -1 calls cmd/netfault/lockstep/a.o cmd/netfault/realtime/b.o
+	run -1 calls cmd/netfault/crashtest/a.o cmd/netfault/cluster/b.o
+	calls cmd/netfault/main.o cmd/netfault/realtime/tcp/b.o
 }
 
 @test "a subfolder that its folder's line omits is refused, even if it includes nothing" {
 	local folder
-	for folder in lib/new lib/kv/new lib/core/new lib/core/raft/new; do
+	for folder in lib/new cmd/kv/new lib/core/new lib/core/raft/new; do
 		mkdir -p "$folder"
 		echo 'int x;' >"$folder/a.c"
 		run -1 awk -f "$layers" "$modules" "$folder/a.c"
@@ -105,7 +121,7 @@ ordered() {
 }
 
 @test "a name that two tools define is allowed if the user's own tool has it" {
-	printf '%s\n' 'lib/kv/a.o:  U f' 'lib/kvload/b.o:0000 T f' 'lib/kv/client/b.o:0000 T f' | awk -f "$layers" "$modules" -
+	printf '%s\n' 'cmd/kv/a.o:  U f' 'cmd/kvload/b.o:0000 T f' 'cmd/kv/keys/b.o:0000 T f' | awk -f "$layers" "$modules" -
 }
 
 @test "a module of lib/node may use the modules below it, by their public headers" {
@@ -132,35 +148,35 @@ ordered() {
 		run -1 includes "lib/node/$upper/a.c" '"lib/node/runtime.h"'
 		run -1 calls "lib/node/$upper/a.o" lib/node/protocol.o
 		run -1 calls "lib/node/$upper/a.o" lib/node/startup/b.o
-		run -1 calls "lib/node/$upper/a.o" lib/node/raft/b.o
+		run -1 calls "lib/node/$upper/a.o" cmd/raft-node/b.o
 		lower=$upper
 	done
 	run -1 calls lib/node/keys/a.o lib/node/storage/b.o
 }
 
-@test "a module of lib/simtime may use only the modules below it, by their public headers" {
+@test "a module of cmd/simtime may use only the modules below it, by their public headers" {
 	local lower=kit upper
 	for upper in tracer scheduler time process files inet; do
-		includes "lib/simtime/$upper/a.c" "\"lib/simtime/$lower/$lower.h\""
-		calls "lib/simtime/$upper/a.o" "lib/simtime/$lower/b.o"
-		run -1 includes "lib/simtime/$lower/a.c" "\"lib/simtime/$upper/$upper.h\""
-		[[ $output == *"this file may use only lib/simtime/$lower"* ]]
-		run -1 calls "lib/simtime/$lower/a.o" "lib/simtime/$upper/b.o"
-		run -1 calls "lib/simtime/$upper/a.o" lib/simtime/run.o
-		run -1 includes lib/simtime/run.c "\"lib/simtime/$upper/handlers.h\""
-		[[ $output == *"this header is private; include lib/simtime/$upper/$upper.h"* ]]
-		includes lib/simtime/syscall_table.c "\"lib/simtime/$upper/handlers.h\""
+		includes "cmd/simtime/$upper/a.c" "\"cmd/simtime/$lower/$lower.h\""
+		calls "cmd/simtime/$upper/a.o" "cmd/simtime/$lower/b.o"
+		run -1 includes "cmd/simtime/$lower/a.c" "\"cmd/simtime/$upper/$upper.h\""
+		[[ $output == *"this file may use only cmd/simtime/$lower"* ]]
+		run -1 calls "cmd/simtime/$lower/a.o" "cmd/simtime/$upper/b.o"
+		run -1 calls "cmd/simtime/$upper/a.o" cmd/simtime/run.o
+		run -1 includes cmd/simtime/run.c "\"cmd/simtime/$upper/handlers.h\""
+		[[ $output == *"this header is private; include cmd/simtime/$upper/$upper.h"* ]]
+		includes cmd/simtime/syscall_table.c "\"cmd/simtime/$upper/handlers.h\""
 		lower=$upper
 	done
-	run -1 includes lib/simtime/unlisted/a.c '"lib/simtime/kit/config.h"'
+	run -1 includes cmd/simtime/unlisted/a.c '"cmd/simtime/kit/config.h"'
 }
 
 @test "a protocol's driver reaches the runtime only through protocol.h" {
-	includes lib/node/raft/a.c '"lib/node/protocol.h"'
-	calls lib/node/raft/a.o lib/node/protocol.o
+	includes cmd/raft-node/a.c '"lib/node/protocol.h"'
+	calls cmd/raft-node/a.o lib/node/protocol.o
 	calls lib/node/external/a.o lib/node/machine.o
-	run -1 includes lib/node/paxos/a.c '"lib/node/storage/storage.h"'
+	run -1 includes cmd/paxos-node/a.c '"lib/node/storage/storage.h"'
 	run -1 includes lib/node/external/a.c '"lib/node/runtime.h"'
-	run -1 calls lib/node/raft/a.o lib/node/outbox/b.o
-	run -1 calls lib/node/raft/a.o lib/node/turn.o
+	run -1 calls cmd/raft-node/a.o lib/node/outbox/b.o
+	run -1 calls cmd/raft-node/a.o lib/node/turn.o
 }

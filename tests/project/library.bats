@@ -133,8 +133,8 @@ prototypes() {
 @test "nothing stands twice in the archive of the tools, so they link with all of it" {
 	assert_equal "$(symbols "$BUILD/libfaultline.a" | uniq -d)" ''
 	read -r link <"$BUILD/flags"
-	for tool in "$BUILD"/cmd/$(scaled '*' kv).o; do
-		[[ $tool != */simtime.o ]] || continue         # its parts are no other tool's
+	for tool in "$BUILD"/cmd/$(scaled '*' kv)/main.o; do
+		[[ $tool != */simtime/main.o ]] || continue         # its parts are no other tool's
 		eval "$link -o tool '$tool' -Wl,--whole-archive '$BUILD/libfaultline.a' -Wl,--no-whole-archive -ljansson -lsodium -luv -llz4 -lyaml -llua5.1 -lssl -lcrypto -lm"
 	done
 }

@@ -20,7 +20,7 @@ with_musl() {
 
 @test "the sources of nine tools compile without a warning" {
 	with_musl --dry-run all | grep -e ' -c -o ' | sed 's/ -MMD.* -o [^ ]*/ -fsyntax-only/' >commands
-	assert_equal "$(grep -c ' cmd/' commands)" 9
+	assert_equal "$(grep -c ' cmd/[^/]*/main.c' commands)" 9
 	run -1 grep simtime commands
 	# A quick run compiles lib/base, which all tools use, and one in 40 of the other sources.
 	awk -v step="$(scaled 1 40)" '/ lib\/base\// || NR % step == 0' commands >sample

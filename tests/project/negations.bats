@@ -35,5 +35,5 @@ check_body() {
 
 @test "no suite or helper has a negation without effect" {
 	cd "$BATS_TEST_DIRNAME/../.."
-	run -0 find tests lib \( -name '*.bats' -o -name '*.bash' \) -exec tests/tools/negations {} +
+	run -0 find cmd lib tests \( -name '*.bats' -o -name '*.bash' \) -exec tests/tools/negations {} +
 }

@@ -10,7 +10,7 @@ setup() {
 	export FAULTLINE_BIN=${FAULTLINE_BIN:-$top/build/bin} MAN_EXAMPLES_SECONDS=600
 	PATH=$FAULTLINE_BIN:$PATH
 	cd "$BATS_TEST_TMPDIR" || return 1
-	mapfile -t readmes < <(find "$top/README.md" "$top/lib" "$top/tests" -name README.md)
+	mapfile -t readmes < <(find "$top/README.md" "$top/cmd" "$top/lib" "$top/tests" -name README.md)
 }
 
 # As those of a page: in order, by one shell, in an empty directory.
@@ -121,7 +121,7 @@ check_hashring_row() {
 	for document in RESULTS DETAILS; do
 		sed -n 's/^## //p' "tests/bench/$document.md" | tr 'A-Z ' a-z- | tr -cd 'a-z0-9\n-' | sed "s/^/$document.md#/"
 	done >"$BATS_TEST_TMPDIR/anchors"
-	grep -rhoE '(RESULTS|DETAILS)\.md#[^)]*' README.md lib/ man/ tests/ --include='*.md' >"$BATS_TEST_TMPDIR/links"
+	grep -rhoE '(RESULTS|DETAILS)\.md#[^)]*' README.md cmd/ lib/ man/ tests/ --include='*.md' >"$BATS_TEST_TMPDIR/links"
 	grep -vxFf "$BATS_TEST_TMPDIR"/{anchors,links} | diff /dev/null -
 }
 
@@ -140,7 +140,7 @@ check_hashring_row() {
 @test "the targets and folders that the READMEs name are there" {
 	cat "${readmes[@]}" >all
 	grep -oE '^ *make [a-z-]+|`make [a-z-]+' all | sed 's/.*make //' | sort -u | while read -r target; do
-		grep -q "^$target:" "$top/Makefile" || [ -e "$top/cmd/$target.c" ] || { echo "no target $target"; exit 1; }
+		grep -q "^$target:" "$top/Makefile" || [ -e "$top/cmd/$target/main.c" ] || { echo "no target $target"; exit 1; }
 	done
 	grep -oE '`(lib|tests|cmd)/[a-z_./-]*`' all | tr -d '`' | while read -r path; do
 		[ -e "$top/$path" ] || { echo "no $path"; exit 1; }
@@ -175,8 +175,8 @@ check_table_of_rules() {
 }
 
 @test "the README has every tool and no more than 130 lines, and faultline(7) lists every page" {
-	for tool in "$top"/cmd/*.c; do
-		grep -q "\*\*\`$(basename "$tool" .c)\`\*\*" "$top/README.md"
+	for tool in "$top"/cmd/*/main.c; do
+		grep -q "\*\*\`$(basename "${tool%/*}")\`\*\*" "$top/README.md"
 	done
 	for page in "$top"/man/man*/*.[1-9]; do
 		page=$(basename "$page")
@@ -186,7 +186,7 @@ check_table_of_rules() {
 }
 
 @test "every script of an example prints its help" {
-	for script in "$top"/lib/share/examples/*; do
+	for script in "$top"/cmd/faultline/examples/*; do
 		run "$script" --help </dev/null
 		[[ $status$output == "0${script##*/}: "* ]] || { echo "$script says: $output"; return 1; }
 	done
@@ -194,6 +194,6 @@ check_table_of_rules() {
 
 @test "no document names a commit" {
 	cd "$top"
-	run grep -rnE '\b(47ae399|92190e2|aa330d5f|bef8e5e5|964e10be|c5b20c4e)' README.md lib man tests --include='*.md' --include='*.[1-9]'
+	run grep -rnE '\b(47ae399|92190e2|aa330d5f|bef8e5e5|964e10be|c5b20c4e)' README.md cmd lib man tests --include='*.md' --include='*.[1-9]'
 	[ "$status" -eq 1 ]
 }

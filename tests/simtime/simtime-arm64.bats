@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # simtime compiles for the other architecture that it supports.
 # bats file_tags=tool:simtime,tier:peers
-# inputs: cmd/simtime.c lib/base lib/core lib/format lib/simtime
+# inputs: cmd/simtime lib/base lib/core lib/format
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -9,7 +9,7 @@ bats_load_library bats-assert
 
 setup() {
 	cd "$BATS_TEST_DIRNAME/../.." || return
-	sources=(cmd/simtime.c lib/simtime/*.c lib/simtime/*/*.c lib/format/unsynced/*.c)
+	sources=(cmd/simtime/*.c cmd/simtime/*/*.c lib/format/unsynced/*.c)
 }
 
 # compiles CLANG-ARGUMENT...

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # simtime against Linux: the families of tests/simtime/linux, and real programs that depend on the rarer cases.
 # bats file_tags=tool:simtime,tier:rest,sanitized-only
-# inputs: netfault simtime lib/simtime/syscall_table.c tests/simtime/linux
+# inputs: netfault simtime cmd/simtime/syscall_table.c tests/simtime/linux
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -18,7 +18,7 @@ same() { ${wrapper:+"$root/tests/simtime/linux/$wrapper"} "$root/tests/simtime/l
 # intercepted PATTERN: lists the calls whose row in simtime's table matches.
 intercepted() {
 	# Older kernel headers have no numbers for the futex2 calls.
-	grep -P "$1" "$root/lib/simtime/syscall_table.c" | grep -oP '^\tCALL\(\K\w+' | grep -vx 'futex_\w*' | sort -u
+	grep -P "$1" "$root/cmd/simtime/syscall_table.c" | grep -oP '^\tCALL\(\K\w+' | grep -vx 'futex_\w*' | sort -u
 }
 
 @test "clocks and sleeps match Linux" { same clocks; }

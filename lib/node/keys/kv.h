@@ -33,7 +33,7 @@
 #include <stdint.h>
 
 enum {
-	KV_VERSION = 6,                         /* the newest version of the store: see kv_version and lib/kv/keys/contents.c */
+	KV_VERSION = 6,                         /* the newest version of the store: see kv_version and cmd/kv/keys/contents.c */
 	KV_FOUNDING_VERSION = 5,                /* of a new cluster */
 	KV_SHARES_VERSION = 6,                  /* divides the limits on sessions and leases among the clients */
 	KV_SESSION_ID_BYTES_MAX = 64,

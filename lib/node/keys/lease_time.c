@@ -6,7 +6,7 @@
  *
  * Commands have no clock, so a new lease has no expiry time yet.  Such leases are found at the newest end of the list.
  *
- * A hold is a lease whose name ends in ".hold" (lib/kv/lock/min_hold.h).  Nobody renews a hold, and the next leader must not
+ * A hold is a lease whose name ends in ".hold" (cmd/kv/lock/min_hold.h).  Nobody renews a hold, and the next leader must not
  * restart its time.  The log counts only the time of idle leases, so the leader logs a takeover of its own when it
  * finds a new hold, at most once per second.  Its timers stay valid, because it has missed no renewal.
  */

@@ -1,7 +1,7 @@
 /*
  * shares: how many sessions or leases each client holds, and which client holds the most.
  *
- * Under rights, netfault starts each name with a prefix that no other client can use (lib/netfault/rights/scope.h).  The prefix
+ * Under rights, netfault starts each name with a prefix that no other client can use (cmd/netfault/rights/scope.h).  The prefix
  * has the client's name or its hash, so the hash identifies the client here.  All other names belong to one unnamed client.
  *
  * A share exists only while its client holds something, so the limits on sessions and leases also bound the shares.

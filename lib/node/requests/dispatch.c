@@ -173,7 +173,7 @@ static bool admit_write(struct requests *r, const struct origin *from, enum mach
 	return has_room(r, &write, body) && claim_memory(r, &write, body);
 }
 
-/* A broadcast network would let every node run such a request: see lib/kv/client/unicast.h. */
+/* A broadcast network would let every node run such a request: see lib/client/unicast.h. */
 static bool is_unprobed(struct wire_text body)
 {
 	struct wire_value unprobed;

@@ -3,7 +3,7 @@
 
 self=$(realpath "$0")
 here=${self%/*}
-examples=$(realpath "$here/../../../lib/share/examples")
+examples=$(realpath "$here/../../../cmd/faultline/examples")
 
 # Prints the comment at the head of the recipe, and exits.
 usage() {

@@ -2,7 +2,7 @@
 /* Layouts of other programs that are tables or circles of their own: nginx, HAProxy, Envoy, Redis, Cassandra, mcrouter. */
 #include "tests/hashring/unit/compat_rig.h"
 
-#include "lib/hashring/config/like.h"
+#include "cmd/hashring/config/like.h"
 
 static void nginx_points_are_a_chain_of_crcs(void **state)
 {

@@ -1,5 +1,5 @@
 /* tags=tool:hashring,tier:rest */
-/* lib/hashring: the picture of a circle is a well-formed file, read back by a small checker of XML, whatever is in it. */
+/* cmd/hashring: the picture of a circle is a well-formed file, read back by a small checker of XML, whatever is in it. */
 #include "tests/hashring/unit/draw_rig.h"
 #include "tests/lib/sample.h"
 

@@ -4,8 +4,8 @@
 #ifndef UNIT_DRAW_RIG_H
 #define UNIT_DRAW_RIG_H
 
-#include "lib/hashring/draw/circle.h"
-#include "lib/hashring/draw/picture.h"
+#include "cmd/hashring/draw/circle.h"
+#include "cmd/hashring/draw/picture.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

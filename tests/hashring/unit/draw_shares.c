@@ -1,5 +1,5 @@
 /* tags=tool:hashring,tier:quick */
-/* lib/hashring: what the picture of a circle says of shares, arcs and what moves, compared with the ring itself. */
+/* cmd/hashring: what the picture of a circle says of shares, arcs and what moves, compared with the ring itself. */
 #include "tests/hashring/unit/draw_rig.h"
 
 #include <math.h>

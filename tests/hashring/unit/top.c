@@ -1,6 +1,6 @@
 /* tags=tool:hashring,tier:quick */
-/* lib/hashring/report/top against the counts of all keys, which it stands for. */
-#include "lib/hashring/report/top.h"
+/* cmd/hashring/report/top against the counts of all keys, which it stands for. */
+#include "cmd/hashring/report/top.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 /* lib/base/histogram against a sorted list of the values, which is what it stands for. */
 #include "lib/base/histogram.h"
 #include "lib/core/kit/sort.h"
-#include "lib/kvload/workload.h"
+#include "cmd/kvload/workload.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,9 +1,9 @@
 /* tags=tool:kvload,tier:quick */
-/* lib/kvload's parts: arrivals, answers, intervals, and the bands of a trace. */
-#include "lib/kvload/answer.h"
+/* cmd/kvload's parts: arrivals, answers, intervals, and the bands of a trace. */
+#include "cmd/kvload/answer.h"
 #include "lib/base/os/arrival.h"
 #include "lib/format/bands.h"
-#include "lib/kvload/series.h"
+#include "cmd/kvload/series.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,7 +1,7 @@
 /* tags=tool:kvload,tier:quick */
-/* lib/kvload/workload and lib/kvload/zipf: what is drawn, how often, and what it looks like. */
-#include "lib/kvload/workload.h"
-#include "lib/kvload/zipf.h"
+/* cmd/kvload/workload and cmd/kvload/zipf: what is drawn, how often, and what it looks like. */
+#include "cmd/kvload/workload.h"
+#include "cmd/kvload/zipf.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* tags=tool:lincheck,tier:quick */
-/* lib/core/object/distinct: agreement with all orders of small random histories, the orders and contradictions that it gives, large ones. */
+/* cmd/lincheck/core/object/distinct: agreement with all orders of small random histories, the orders and contradictions that it gives, large ones. */
 #include "tests/lincheck/unit/distinct_rig.h"
 
 enum { MANY = 300000 };

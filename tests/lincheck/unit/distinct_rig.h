@@ -1,4 +1,4 @@
-/* What tests of lib/core/object/distinct.h and repeated.h share: small random histories, and a judge that tries all orders of them. */
+/* What tests of cmd/lincheck/core/object/distinct.h and repeated.h share: small random histories, and a judge that tries all orders of them. */
 #ifndef TESTS_UNIT_DISTINCT_RIG_H
 #define TESTS_UNIT_DISTINCT_RIG_H
 
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "lib/core/object/distinct.h"
+#include "cmd/lincheck/core/object/distinct.h"
 #include "tests/lib/sample.h"
 #include "tests/lib/xorshift.h"
 

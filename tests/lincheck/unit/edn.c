@@ -1,5 +1,5 @@
 /* tags=tool:lincheck,tier:quick */
-/* lib/lincheck/history/edn: what forms of EDN are as JSON, and which are refused; and the same if the text comes in pieces. */
+/* cmd/lincheck/history/edn: what forms of EDN are as JSON, and which are refused; and the same if the text comes in pieces. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "lib/lincheck/history/edn.h"
+#include "cmd/lincheck/history/edn.h"
 #include "tests/lib/exact.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))

@@ -1,5 +1,5 @@
 /* tags=tool:lincheck,tier:quick */
-/* lib/lincheck/history/foreign: how histories of other programs are told apart, and their operations, however the text comes. */
+/* cmd/lincheck/history/foreign: how histories of other programs are told apart, and their operations, however the text comes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "lib/lincheck/history/foreign.h"
+#include "cmd/lincheck/history/foreign.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 

@@ -1,6 +1,6 @@
 /* tags=tool:lincheck,tier:quick */
 /*
- * lib/lincheck/history: what lines mean to the checkers, which lines are refused and with what words, and that no limit of memory is ever
+ * cmd/lincheck/history: what lines mean to the checkers, which lines are refused and with what words, and that no limit of memory is ever
  * passed.
  */
 #include "tests/lincheck/unit/history_rig.h"

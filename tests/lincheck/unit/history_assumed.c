@@ -1,6 +1,6 @@
 /* tags=tool:lincheck,tier:quick */
 /*
- * lib/lincheck/history: what is not in every line: a key that is in the value, what keys have in the beginning, why a cas failed; and what
+ * cmd/lincheck/history: what is not in every line: a key that is in the value, what keys have in the beginning, why a cas failed; and what
  * histories of other programs have in place of ours.
  */
 #include "tests/lincheck/unit/history_rig.h"

@@ -1,5 +1,5 @@
 /* tags=tool:lincheck,tier:quick */
-/* lib/lincheck/history with options.objects: operations of any kind, as their lines say. */
+/* cmd/lincheck/history with options.objects: operations of any kind, as their lines say. */
 #include "tests/lincheck/unit/history_rig.h"
 
 static struct history *calls_of(const char *const *line, size_t count)

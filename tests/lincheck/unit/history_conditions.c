@@ -1,6 +1,6 @@
 /* tags=tool:lincheck,tier:quick */
 /*
- * lib/lincheck/history and lib/core/serial on transactions with conditions, deletes and adds: small random histories as text, beside a store that
+ * cmd/lincheck/history and cmd/lincheck/core/serial on transactions with conditions, deletes and adds: small random histories as text, beside a store that
  * tries every order.
  */
 #include "lib/core/kit/splitmix.h"

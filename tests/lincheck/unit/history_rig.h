@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "lib/lincheck/history/history.h"
+#include "cmd/lincheck/history/history.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 

@@ -1,5 +1,5 @@
 /* tags=tool:lincheck,tier:quick */
-/* lib/lincheck/history: what transactions, and operations beside them, mean to the checker. */
+/* cmd/lincheck/history: what transactions, and operations beside them, mean to the checker. */
 #include "tests/lincheck/unit/history_rig.h"
 
 static void transactions_are_what_their_lines_say(void **unused)

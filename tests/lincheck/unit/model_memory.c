@@ -1,6 +1,6 @@
 /* tags=tool:lincheck,tier:quick */
-/* lib/lincheck/model under a memory limit: a case keeps the limit, fails cleanly, and frees all that it allocated. */
-#include "lib/lincheck/model/model.h"
+/* cmd/lincheck/model under a memory limit: a case keeps the limit, fails cleanly, and frees all that it allocated. */
+#include "cmd/lincheck/model/model.h"
 #include "lib/base/clock.h"
 
 #include <setjmp.h>

@@ -1,11 +1,11 @@
 /* tags=tool:lincheck,tier:quick */
-/* lib/core/object and lib/lincheck/model: what they say of small random histories is what trying all orders says. */
+/* cmd/lincheck/core/object and cmd/lincheck/model: what they say of small random histories is what trying all orders says. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <cmocka.h>
 
-#include "lib/lincheck/model/model.h"
+#include "cmd/lincheck/model/model.h"
 #include "tests/lincheck/unit/object_rig.h"
 #include "tests/lib/sample.h"
 

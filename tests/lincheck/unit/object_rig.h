@@ -1,6 +1,6 @@
 /*
  * object_rig: small objects at random, what clients see of them (sometimes something wrong), and a slow, plain judge that tries all
- * orders; it shares nothing with lib/core/object and lib/lincheck/model but the format of a history.
+ * orders; it shares nothing with cmd/lincheck/core/object and cmd/lincheck/model but the format of a history.
  */
 #ifndef TESTS_UNIT_OBJECT_RIG_H
 #define TESTS_UNIT_OBJECT_RIG_H

@@ -1,8 +1,8 @@
 /* tags=tool:lincheck,tier:rest */
-/* lib/core/object/repeated: agreement with all orders of small random histories in which few values come again and again. */
+/* cmd/lincheck/core/object/repeated: agreement with all orders of small random histories in which few values come again and again. */
 #include "tests/lincheck/unit/distinct_rig.h"
 
-#include "lib/core/object/repeated.h"
+#include "cmd/lincheck/core/object/repeated.h"
 
 enum { FEW = 3, LONG = 5000, CLIENTS = 5, FEW_MORE = 5 };
 

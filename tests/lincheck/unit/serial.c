@@ -1,5 +1,5 @@
 /* tags=tool:lincheck,tier:quick */
-/* lib/core/serial: each anomaly by hand, of lists and of registers; what is not one; limits. */
+/* cmd/lincheck/core/serial: each anomaly by hand, of lists and of registers; what is not one; limits. */
 #include "tests/lincheck/unit/serial_text.h"
 
 enum { SLICE = 20 };                    /* steps per call of the checker */

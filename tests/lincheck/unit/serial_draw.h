@@ -58,7 +58,7 @@ static inline void random_micros(struct dice *d, const struct taste *taste, stru
 	}
 }
 
-/* As lib/core/serial/serial.h has it. */
+/* As cmd/lincheck/core/serial/serial.h has it. */
 static inline void store_micros(struct dice *d, const struct taste *taste, struct model *h, uint32_t t)
 {
 	uint32_t key = roll(d, taste->keys), from = 1 + roll(d, taste->values), to = new_value(d, taste, t, 0);
@@ -273,7 +273,7 @@ static inline void print_contradiction(struct serial *s, enum serial_state state
 		print_error("  member T%u\n", member[i]);
 }
 
-/* Does lib/core/serial say the same as the model?  `round` is the history's number; *yes counts those that have the level. */
+/* Does cmd/lincheck/core/serial say the same as the model?  `round` is the history's number; *yes counts those that have the level. */
 typedef bool agrees_fn(struct model *, enum serial_level, uint32_t round, uint64_t steps, uint32_t *yes);
 
 static inline void compare(agrees_fn *agrees, const struct taste *taste, enum serial_level level, uint32_t rounds, uint64_t seed)

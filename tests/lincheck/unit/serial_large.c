@@ -1,7 +1,7 @@
 /* tags=tool:lincheck,tier:quick */
-/* lib/core/serial on long histories of many keys, clients and unknown outcomes: the order that it finds is run again. */
+/* cmd/lincheck/core/serial on long histories of many keys, clients and unknown outcomes: the order that it finds is run again. */
 #include "lib/core/kit/splitmix.h"
-#include "lib/core/serial/serial.h"
+#include "cmd/lincheck/core/serial/serial.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

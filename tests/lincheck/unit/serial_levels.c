@@ -1,6 +1,6 @@
 /* tags=tool:lincheck,tier:quick */
 /*
- * lib/core/serial below serializable, beside what the levels mean: transactions are committed one after the other, and a read may be of
+ * cmd/lincheck/core/serial below serializable, beside what the levels mean: transactions are committed one after the other, and a read may be of
  * any version that there has been.
  */
 #include "tests/lincheck/unit/serial_draw.h"

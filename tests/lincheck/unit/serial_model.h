@@ -6,7 +6,7 @@
 #ifndef TESTS_UNIT_SERIAL_MODEL_H
 #define TESTS_UNIT_SERIAL_MODEL_H
 
-#include "lib/core/serial/serial.h"
+#include "cmd/lincheck/core/serial/serial.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* tags=tool:lincheck,tier:quick */
-/* lib/core/serial's order: topological while edges come and go, and a cycle is one. */
-#include "lib/core/serial/inside.h"
+/* cmd/lincheck/core/serial's order: topological while edges come and go, and a cycle is one. */
+#include "cmd/lincheck/core/serial/inside.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

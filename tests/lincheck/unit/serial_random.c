@@ -1,5 +1,5 @@
 /* tags=tool:lincheck,tier:rest */
-/* lib/core/serial beside all orders, on small random histories of every kind. */
+/* cmd/lincheck/core/serial beside all orders, on small random histories of every kind. */
 #include "tests/lincheck/unit/serial_draw.h"
 
 /* --- Beside all orders --- */

@@ -1,6 +1,6 @@
 /* tags=tool:lincheck,tier:quick */
 /*
- * lib/core/serial on long histories of stores that keep a level and none that is stronger: eight clients on a store that knows all its
+ * cmd/lincheck/core/serial on long histories of stores that keep a level and none that is stronger: eight clients on a store that knows all its
  * versions, and reads those that the level allows.
  */
 #include "tests/lincheck/unit/serial_draw.h"

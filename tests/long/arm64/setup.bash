@@ -17,8 +17,8 @@ build_for_arm64() {
 	export ARM64_SYSTEM QEMU_LD_PREFIX=$ARM64_SYSTEM/root
 	"$top/tests/long/arm64/build" "$arm64_build" "$@"
 	mkdir "$arm64_bin"
-	for source in "$top"/cmd/*.c; do
-		tool=$(basename "$source" .c)
+	for source in "$top"/cmd/*/main.c; do
+		tool=$(basename "${source%/*}")
 		# A tool looks for other tools in its own directory, and must find the scripts there.
 		cp "$arm64_build/bin/$tool" "$arm64_bin/$tool.elf"
 		printf '#!/bin/bash\nexec qemu-aarch64 %q "$@"\n' "$arm64_bin/$tool.elf" >"$arm64_bin/$tool"

@@ -1,8 +1,8 @@
 /* tags=tool:raft-node,tool:paxos-node,tool:netfault,tier:quick */
 /* access: the lines that each listener accepts, ambiguous lines, and the classes of all message types of the nodes. */
-#include "lib/netfault/cluster/cluster.h"
-#include "lib/node/paxos/codec/message.h"
-#include "lib/node/raft/codec.h"
+#include "cmd/netfault/cluster/cluster.h"
+#include "cmd/paxos-node/codec/message.h"
+#include "cmd/raft-node/codec.h"
 #include "tests/lib/sample.h"
 
 #include <setjmp.h>
@@ -247,10 +247,10 @@ static void every_message_type_between_nodes_is_classified(void **state)
 	(void)state;
 	for (unsigned i = 0; (type = raft_type(i)); i++)
 		if (access_type(wire_text_of(type)) != ACCESS_BETWEEN)
-			fail_msg("lib/netfault/rights/access.c does not know '%s' of Raft", type);
+			fail_msg("cmd/netfault/rights/access.c does not know '%s' of Raft", type);
 	for (unsigned i = 0; (type = paxos_type_name(i)); i++)
 		if (access_type(wire_text_of(type)) != ACCESS_BETWEEN)
-			fail_msg("lib/netfault/rights/access.c does not know '%s' of Paxos", type);
+			fail_msg("cmd/netfault/rights/access.c does not know '%s' of Paxos", type);
 	for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
 		assert_int_equal(access_type(wire_text_of(others[i])), ACCESS_BETWEEN);
 	/* `expire` too: it is an entry, no message, and a program of somebody else may have such a request. */

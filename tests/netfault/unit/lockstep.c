@@ -1,8 +1,8 @@
 /* tags=tool:netfault,tier:quick */
 /* lockstep: clocks that are not right and the order of what parties do next, against what they have to be. */
 #include "lib/core/kit/splitmix.h"
-#include "lib/netfault/lockstep/process/clock.h"
-#include "lib/netfault/lockstep/turn/timetable.h"
+#include "cmd/netfault/lockstep/process/clock.h"
+#include "cmd/netfault/lockstep/turn/timetable.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* tags=tool:netfault,tier:quick */
-/* lib/netfault/maelstrom: clients, and what is said of nodes that are right, or wrong in one way. */
+/* cmd/netfault/maelstrom: clients, and what is said of nodes that are right, or wrong in one way. */
 #include "tests/netfault/unit/maelstrom_rig.h"
 
 /* --- The run --- */

@@ -1,6 +1,6 @@
 /* tags=tool:netfault,tier:quick */
 /*
- * lib/netfault/maelstrom: a system that is right is never said to be wrong, whatever becomes of requests and answers on their way: lost, late, twice,
+ * cmd/netfault/maelstrom: a system that is right is never said to be wrong, whatever becomes of requests and answers on their way: lost, late, twice,
  * refused; and nodes that begin again.
  */
 #include "tests/netfault/unit/maelstrom_rig.h"

@@ -1,6 +1,6 @@
 /* tags=tool:netfault,tier:quick */
 /* The workload kafka: its clients ask a store that is made here, and is right or has one flaw. */
-#include "lib/netfault/maelstrom/inside.h"
+#include "cmd/netfault/maelstrom/inside.h"
 
 #include <jansson.h>
 #include <setjmp.h>

@@ -1,11 +1,11 @@
 /*
- * A made system for the tests of lib/netfault/maelstrom: nodes n0 to n2 that share all that they store, without a process or a clock.  It is right but
+ * A made system for the tests of cmd/netfault/maelstrom: nodes n0 to n2 that share all that they store, without a process or a clock.  It is right but
  * for one flaw, which it is called by.
  */
 #ifndef UNIT_MAELSTROM_RIG_H
 #define UNIT_MAELSTROM_RIG_H
 
-#include "lib/netfault/maelstrom/inside.h"
+#include "cmd/netfault/maelstrom/inside.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

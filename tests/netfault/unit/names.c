@@ -1,6 +1,6 @@
 /* tags=tool:netfault,tier:quick */
-/* lib/netfault/kit/names: the cache for numbered names never changes the result of a lookup. */
-#include "lib/netfault/kit/names.h"
+/* cmd/netfault/kit/names: the cache for numbered names never changes the result of a lookup. */
+#include "cmd/netfault/kit/names.h"
 #include "tests/lib/xorshift.h"
 
 #include <setjmp.h>

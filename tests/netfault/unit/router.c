@@ -1,7 +1,7 @@
 /* tags=tool:netfault,tier:quick */
 /* router: whose a line is, in what order and pieces it goes there, what is lost, and what `net` answers. */
-#include "lib/netfault/kit/failure.h"
-#include "lib/netfault/cluster/cluster.h"
+#include "cmd/netfault/kit/failure.h"
+#include "cmd/netfault/cluster/cluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
  * A seed chooses batches of lines, disconnects, crashes and full queues.  Two routers get them: one without a trace, which
  * allows the fast path, and one with a trace, which selects the general path for every line.
  */
-#include "lib/netfault/cluster/cluster.h"
+#include "cmd/netfault/cluster/cluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

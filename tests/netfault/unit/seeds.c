@@ -1,5 +1,5 @@
 /* tags=tool:netfault,tier:quick */
-/* lib/netfault/seeds: ranges; a run as words, for execv and for a shell; how runs fail; what a seed draws. */
+/* cmd/netfault/seeds: ranges; a run as words, for execv and for a shell; how runs fail; what a seed draws. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@
 #include "lib/base/os/spawn.h"
 #include "lib/core/fault/fault.h"
 #include "lib/format/plan/plan.h"
-#include "lib/netfault/seeds/inside.h"
+#include "cmd/netfault/seeds/inside.h"
 
 static void ranges_are_numbers_and_spans_in_the_order_given(void **state)
 {

@@ -1,7 +1,7 @@
 /* tags=tool:netfault,tier:quick */
-/* lib/netfault/maelstrom/service: each of Maelstrom's services is as strong as its name says, and no stronger. */
+/* cmd/netfault/maelstrom/service: each of Maelstrom's services is as strong as its name says, and no stronger. */
 #include "lib/core/fault/fault.h"
-#include "lib/netfault/maelstrom/service/service.h"
+#include "cmd/netfault/maelstrom/service/service.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

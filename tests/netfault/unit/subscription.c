@@ -1,6 +1,6 @@
 /* tags=tool:netfault,tier:quick */
-/* lib/netfault/rights/subscription, through the guard: the channels of a watch of messages, and the guard's own renewals. */
-#include "lib/netfault/rights/guard.h"
+/* cmd/netfault/rights/subscription, through the guard: the channels of a watch of messages, and the guard's own renewals. */
+#include "cmd/netfault/rights/guard.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* tags=tool:netfault,tier:quick */
-/* lib/netfault/network/traffic: what is under way, in order, and each message its fate. */
+/* cmd/netfault/network/traffic: what is under way, in order, and each message its fate. */
 #include "tests/netfault/unit/traffic_net.h"
 
 /* --- The queue --- */

@@ -1,8 +1,8 @@
-/* What the tests of lib/netfault/network/traffic share: a network of four nodes, and draws of their own. */
+/* What the tests of cmd/netfault/network/traffic share: a network of four nodes, and draws of their own. */
 #ifndef TESTS_TRAFFIC_NET_H
 #define TESTS_TRAFFIC_NET_H
 
-#include "lib/netfault/network/traffic.h"
+#include "cmd/netfault/network/traffic.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

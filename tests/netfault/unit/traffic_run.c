@@ -1,5 +1,5 @@
 /* tags=tool:netfault,tier:quick */
-/* lib/netfault/network/traffic over whole runs: nothing is lost untold; what is traced; and its replay. */
+/* cmd/netfault/network/traffic over whole runs: nothing is lost untold; what is traced; and its replay. */
 #include "tests/netfault/unit/traffic_net.h"
 
 static char path[] = "/tmp/traffic-unit-XXXXXX";

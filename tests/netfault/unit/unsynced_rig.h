@@ -5,8 +5,8 @@
 #ifndef UNIT_UNSYNCED_RIG_H
 #define UNIT_UNSYNCED_RIG_H
 
-#include "lib/simtime/files/files.h"
-#include "lib/simtime/realtime.h"
+#include "cmd/simtime/files/files.h"
+#include "cmd/simtime/realtime.h"
 #include "lib/format/unsynced/inside.h"
 #include "tests/lib/sample.h"
 

@@ -1,7 +1,7 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/keys: the clients' shares of the leases, the sessions and their replies in version 6. */
 #include "lib/core/kit/splitmix.h"
-#include "lib/netfault/rights/scope.h"
+#include "cmd/netfault/rights/scope.h"
 #include "lib/node/keys/shares.h"
 #include "tests/node/unit/kv_rig.h"
 #include "tests/node/unit/kv_lines.h"

@@ -1,6 +1,6 @@
 /* tags=tool:paxos-node,tier:quick */
 /*
- * lib/node/paxos/codec: the messages of Paxos as JSON, there and back; what is none; and the records of its log.
+ * cmd/paxos-node/codec: the messages of Paxos as JSON, there and back; what is none; and the records of its log.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,11 +11,11 @@
 
 #include <cmocka.h>
 
-#include "lib/node/paxos/codec/config.h"
-#include "lib/node/paxos/codec/entry.h"
-#include "lib/node/paxos/codec/message.h"
-#include "lib/node/paxos/log/gaps.h"
-#include "lib/node/paxos/registers/table.h"
+#include "cmd/paxos-node/codec/config.h"
+#include "cmd/paxos-node/codec/entry.h"
+#include "cmd/paxos-node/codec/message.h"
+#include "cmd/paxos-node/log/gaps.h"
+#include "cmd/paxos-node/registers/table.h"
 
 static struct paxos_parser *names;
 static struct paxos_payload texts;

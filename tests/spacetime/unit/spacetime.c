@@ -1,6 +1,6 @@
 /* tags=tool:spacetime,tier:quick */
 /*
- * lib/spacetime: traces drawn at random are read by the trace's own reader and drawn; then the picture is read back, and
+ * cmd/spacetime: traces drawn at random are read by the trace's own reader and drawn; then the picture is read back, and
  * what it promises is looked for: no text lies on another one or on an arrow's head.
  */
 #include "tests/lib/sample.h"

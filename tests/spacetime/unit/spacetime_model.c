@@ -1,5 +1,5 @@
 /* tags=tool:spacetime,tier:quick */
-/* lib/spacetime: what a trace is taken for: who leads and how long, operations, heartbeats. */
+/* cmd/spacetime: what a trace is taken for: who leads and how long, operations, heartbeats. */
 #include "tests/spacetime/unit/spacetime_rig.h"
 
 #define HEADER "{\"trace\":1,\"version\":\"0\",\"seed\":1,\"lockstep\":true,\"nodes\":[\"n1\",\"n2\",\"n3\"]}\n"

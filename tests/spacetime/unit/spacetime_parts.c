@@ -1,5 +1,5 @@
 /* tags=tool:spacetime,tier:quick */
-/* Unit tests of lib/spacetime: lists of names and globs, and time as a length. */
+/* Unit tests of cmd/spacetime: lists of names and globs, and time as a length. */
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,8 +10,8 @@
 
 #include <cmocka.h>
 
-#include "lib/spacetime/inside.h"
-#include "lib/spacetime/time.h"
+#include "cmd/spacetime/inside.h"
+#include "cmd/spacetime/time.h"
 
 static uint64_t state;
 

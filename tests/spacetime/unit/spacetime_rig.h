@@ -2,7 +2,7 @@
 #ifndef UNIT_SPACETIME_RIG_H
 #define UNIT_SPACETIME_RIG_H
 
-#include "lib/spacetime/inside.h"
+#include "cmd/spacetime/inside.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

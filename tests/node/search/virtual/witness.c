@@ -19,7 +19,7 @@
 #include "lib/node/keys/memory.h"
 #include "lib/node/keys/session.h"
 #include "lib/node/consensus/state.h"
-#include "lib/node/paxos/instance.h"
+#include "cmd/paxos-node/instance.h"
 #include "lib/node/startup/load.h"
 #include "lib/node/startup/notify.h"
 #include "tests/node/search/virtual/virtual.h"

@@ -1,0 +1,13 @@
+/* caveat: warnings for nodes, options and keys that a layout accepts, but that mean something else to its program. */
+#ifndef HASHRING_CAVEAT_H
+#define HASHRING_CAVEAT_H
+
+#include "cmd/hashring/nodes/nodes.h"
+
+/* Warns about ignored weights, misnumbered partitions and replicas of partitions.  Each warning is printed once. */
+void caveat_layout(const struct ring_algo *, const struct nodes *, uint32_t replicas);
+
+/* Warns once about an empty key if the program does not hash it.  The layout may be NULL.  Thread-safe. */
+void caveat_keys(const struct ring_algo *, const struct ring_key *, size_t n);
+
+#endif

@@ -1,0 +1,392 @@
+/*
+ * health: proves that a cluster commits a write and confirms a read, and finds the members that are down or lagging.
+ *
+ * A status proves nothing, because a deposed leader still reports that it leads.  The write probe is a request that the
+ * state machine rejects after it is committed: a cas of a random key or, for --machine, the second command of a session
+ * that does not exist.  So the probe changes no key, creates no session and never reaches a --machine program.
+ *
+ * Each attempt opens another connection and keeps the earlier ones.  So a frozen or partitioned host cannot hide the
+ * others, and a slow reply still counts.  Statuses are polled meanwhile, so the report needs no time of its own.
+ */
+#include "cmd/kv/admin/health.h"
+#include "cmd/kv/admin/census.h"
+#include "cmd/kv/admin/health_hosts.h"
+#include "lib/client/exits.h"
+
+#include <string.h>
+
+enum { ATTEMPTS_MAX = 128 };            /* the intervals grow, so these last for more than a day */
+enum msg_id { STATUS = 1, MEMBER_STATUS, WRITE, READ };
+
+static const uint64_t RETRY_NS = 500 * MS_NS, POLL_MAX_NS = 100 * MS_NS;
+
+struct health {
+	struct command *command;
+	struct client client[ATTEMPTS_MAX], *current;
+	size_t attempts;
+	uint64_t deadline_ns, send_by_ns;
+	bool probed;                    /* the current attempt has sent its probes */
+	bool written, read, healthy;
+	struct census all;
+	const struct census_node *view; /* the node whose status outranks the others; NULL: no node has replied */
+	json_int_t target;              /* the view's commit index */
+	bool settled;                   /* the target includes the probe, and is fixed so that busy members reach it */
+	bool machine;                   /* the nodes run a --machine program, whose reads are commands too */
+	bool named, hidden;             /* a member has replied to its name; none can, as behind another netfault */
+	bool is_router;                 /* the last error shows that the server leads to several groups */
+	char why[CLIENT_TEXT_BYTES];    /* the last error */
+};
+
+/* Returns "down", "lagging" or "".  The leader's match index also shows a follower that cannot flush its log. */
+static const char *trouble(const struct health *h, const char *name)
+{
+	const struct census_node *n = census_find(&h->all, name);
+	const json_t *follower = json_object_get(json_object_get(h->view->status, "followers"), name);
+	const json_t *match = h->settled ? json_object_get(follower, "match_index") : NULL;
+	bool acked = match && json_integer_value(match) >= h->target;
+	bool replies = n && n->status && monotonic_ns() < n->heard_ns + CENSUS_PATIENCE_NS;
+	/* A follower may learn only from the next heartbeat that the last entry is committed. */
+	bool behind = replies && census_number(n, "last_applied") < h->target - 1;
+
+	if (!replies && !acked && !h->hidden)
+		return "down";
+	return behind || (match && !acked) ? "lagging" : "";
+}
+
+/* True if waiting longer cannot improve the result. */
+static bool is_done(const struct health *h)
+{
+	bool done = h->healthy && h->settled && (census_leads(h->view) || h->hidden);
+
+	for (size_t i = 0; done && census_member(h->view, i); i++)
+		done = !*trouble(h, census_member(h->view, i));
+	return done || h->is_router || link_is_gone(&h->client->link);
+}
+
+/* Starts an attempt.  It has a new connection, preferably to the next address, unless the server is stdin. */
+static void retry(struct health *h)
+{
+	struct command *c = h->command;
+
+	h->probed = false;
+	if (h->attempts && (!c->addresses || h->attempts == ATTEMPTS_MAX))
+		return;
+	if (h->attempts)
+		c->client.link.at = (h->current->link.at + 1) % c->addresses;
+	h->current = &h->client[h->attempts++];
+	client_init(h->current, c->client.to);
+	h->current->link = c->client.link;
+}
+
+/* Sends a request to a member, or to the usual destination if that is NULL.  The next attempt repairs a failure. */
+static void post(struct health *h, enum msg_id id, const char *type, const char *member)
+{
+	struct request r = census_request(h->command, member);
+
+	r.type = type;
+	if (id == WRITE)
+		buf_printf(&r.members, h->machine ? "\"session\":\"%s\",\"seq\":2,\"command\":null" :
+			   "\"key\":\"%s\",\"from\":0,\"to\":0,\"probe\":true", h->current->name);
+	/* A router rejects this key, even if it passes status requests on to a group. */
+	if (id == READ)
+		buf_puts(&r.members, "\"key\":null,\"probe\":true");
+	(void)!client_send(h->current, &r, id, h->send_by_ns);
+	buf_release(&r.members);
+}
+
+/* Polls the statuses.  Sends the probes once per attempt, as soon as a status shows which state machine runs. */
+static void ask(struct health *h)
+{
+	post(h, STATUS, "status", NULL);
+	if (!h->view || h->current->link.out < 0)
+		return;
+	for (size_t i = 0; census_member(h->view, i) && !h->hidden; i++)
+		post(h, MEMBER_STATUS, "status", census_member(h->view, i));
+	if (!h->probed && !h->written)
+		post(h, WRITE, h->machine ? "apply" : "cas", NULL);
+	if (!h->probed && !h->read && !h->machine)
+		post(h, READ, "read", NULL);
+	h->probed = true;
+}
+
+static void take(struct health *h, const struct wire_line *reply)
+{
+	const struct census_node *n = census_take(&h->all, reply);
+	bool is_write = client_is_reply(reply, WRITE), is_read = client_is_reply(reply, READ);
+	uint64_t code;
+
+	if (n && (!h->view || n == h->view || census_outranks(n, h->view))) {
+		if (n != h->view || !h->settled)
+			h->target = census_number(n, "commit_index");
+		h->view = n;
+		h->settled = h->written;
+		h->machine = json_object_get(n->status, "machine_commands");
+	}
+	if (client_is_reply(reply, MEMBER_STATUS)) {
+		h->named |= n != NULL;
+		h->hidden = !h->named;
+	} else if (is_write && client_is_error(reply, h->machine ? WIRE_CRASH : WIRE_NO_KEY)) {
+		h->written = true;
+	} else if (is_read && (client_is(reply, "read_ok") || client_is_error(reply, WIRE_NO_KEY))) {
+		h->read = true;
+	} else if (client_error(reply, &code, h->why)) {
+		h->is_router = is_read ? code == WIRE_ABORT : !is_write && !h->command->to && command_exit(code) == EXIT_USAGE;
+		if (h->is_router)
+			return;
+		if (code == WIRE_FORBIDDEN)
+			die(EXIT_USAGE, "cannot check health: %s", h->why);
+		/* A control socket, or a wrong --to, proves nothing about the cluster.  Another address may serve. */
+		if (command_exit(code) == EXIT_USAGE && h->command->addresses <= 1)
+			die(EXIT_USAGE, "cannot check health: %s", h->why);
+	}
+}
+
+/* Appends "; LABEL: n2, n3" to the line and sets the same field, for the members that have this trouble. */
+static void report_members(const struct health *h, const char *label, struct buf *line, json_t *object)
+{
+	json_t *names = json_array();
+
+	for (size_t i = 0; census_member(h->view, i); i++) {
+		if (strcmp(trouble(h, census_member(h->view, i)), label) != 0)
+			continue;
+		buf_printf(line, json_array_size(names) ? ", %.0s%s" : "; %s: %s", label, census_member(h->view, i));
+		json_array_append_new(names, json_string(census_member(h->view, i)));
+	}
+	json_object_set_new(object, label, names);
+}
+
+/* Appends the running nodes that were started as members, but have never joined. */
+static void report_outsiders(const struct health *h, struct buf *line, json_t *object)
+{
+	json_t *outsiders = json_object_get(h->view->status, "outsiders"), *name;
+	size_t i;
+
+	json_array_foreach(outsiders, i, name)
+		if (json_is_string(name))
+			buf_printf(line, "%s%s", i ? ", " : "; not members until `kv join`: ", json_string_value(name));
+	if (outsiders)
+		json_object_set(object, "outsiders", outsiders);
+}
+
+/* Appends why members are down, unless that was requested.  Without any reply, the line has that already. */
+static void report_exits(const struct health *h, struct buf *line, json_t *object)
+{
+	json_t *exits;
+
+	if (h->healthy && !json_array_size(json_object_get(object, "down")))
+		return;
+	exits = command_exits(h->command, false);
+	if (h->view)
+		exits_describe(line, exits);
+	if (json_array_size(exits))
+		json_object_set(object, "exits", exits);
+	json_decref(exits);
+}
+
+/* Appends the least free space of any member, and the members that are low.  Older releases report no space. */
+static void report_disks(const struct health *h, struct buf *line, json_t *object)
+{
+	static const char *const units[] = { "KiB", "MiB", "GiB", "TiB", "PiB" };
+	json_t *free_bytes = json_object(), *low = json_array();
+	const struct census_node *least = NULL;
+	size_t unit = 0;
+	double amount;
+
+	for (size_t i = 0; census_member(h->view, i); i++) {
+		const struct census_node *n = census_find(&h->all, census_member(h->view, i));
+		json_t *bytes = n ? json_object_get(n->status, "disk_free_bytes") : NULL;
+
+		if (!bytes)
+			continue;
+		json_object_set(free_bytes, n->name, bytes);
+		if (!least || json_integer_value(bytes) < census_number(least, "disk_free_bytes"))
+			least = n;
+		if (!json_is_true(json_object_get(n->status, "disk_low")))
+			continue;
+		buf_printf(line, "%s%s", json_array_size(low) ? ", " : "; low on disk: ", n->name);
+		json_array_append_new(low, json_string(n->name));
+	}
+	json_object_set_new(object, "disk_low", low);
+	json_object_set_new(object, "disk_free_bytes", free_bytes);
+	if (!least)
+		return;
+	amount = (double)census_number(least, "disk_free_bytes") / 1024;
+	while (amount >= 1024 && unit + 1 < sizeof(units) / sizeof(*units)) {
+		amount /= 1024;
+		unit++;
+	}
+	buf_printf(line, "; least free disk: %.1f %s on %s", amount, units[unit], least->name);
+}
+
+/* Appends the members that are low on memory. */
+static void report_memory(const struct health *h, struct buf *line, json_t *object)
+{
+	json_t *low = json_array();
+
+	for (size_t i = 0; census_member(h->view, i); i++) {
+		const struct census_node *n = census_find(&h->all, census_member(h->view, i));
+
+		if (!n || !json_is_true(json_object_get(n->status, "memory_low")))
+			continue;
+		buf_printf(line, "%s%s", json_array_size(low) ? ", " : "; low on memory: ", n->name);
+		json_array_append_new(low, json_string(n->name));
+	}
+	if (json_array_size(low))
+		json_object_set(object, "memory_low", low);
+	json_decref(low);
+}
+
+/* Describes the pairs of nodes whose entries or states differ.  False: no node reports any. */
+static bool report_differences(const struct health *h, struct buf *line)
+{
+	size_t pairs = 0;
+
+	for (const struct census_node *n = h->all.node; n < h->all.node + h->all.nodes; n++) {
+		const char *name;
+		json_t *index;
+
+		json_object_foreach(json_object_get(n->status, "differs"), name, index) {
+			const struct census_node *peer = census_find(&h->all, name);
+			bool peer_first = strverscmp(name, n->name) < 0;
+
+			if (peer_first && peer && json_object_get(json_object_get(peer->status, "differs"), n->name))
+				continue;
+			buf_printf(line, "%s%s and %s at or before index %" JSON_INTEGER_FORMAT,
+				   pairs++ ? ", " : "replicas differ: ", peer_first ? name : n->name,
+				   peer_first ? n->name : name, json_integer_value(index));
+		}
+	}
+	return pairs > 0;
+}
+
+/* Describes the first node whose repair is pending.  False: there is none. */
+static bool report_repair(const struct health *h, struct buf *line)
+{
+	for (const struct census_node *n = h->all.node; n < h->all.node + h->all.nodes; n++) {
+		const char *finding = json_string_value(json_object_get(n->status, "repairing"));
+
+		if (finding) {
+			buf_printf(line, "%s has not completed a repair: %s", n->name, finding);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* False: a client without leases can get a lock. */
+static bool report_exhausted_leases(const struct health *h, struct buf *line)
+{
+	if (!h->healthy || !json_is_true(json_object_get(h->view->status, "leases_exhausted")))
+		return false;
+	buf_puts(line, "no client can get a lock, because there are too many leases");
+	return true;
+}
+
+/* False: the leader has refused no client that has filled the store. */
+static bool report_refused_clients(const struct health *h, struct buf *line)
+{
+	if (!h->healthy || !json_is_true(json_object_get(h->view->status, "clients_refused")))
+		return false;
+	buf_puts(line, "the store is nearly full, and refuses the clients that have added the most: delete keys or add room");
+	return true;
+}
+
+/* Appends how many clients have used up their share of the leases, while the others still get locks. */
+static void report_lease_shares(const struct health *h, struct buf *line, json_t *object)
+{
+	json_int_t clients = census_number(h->view, "lease_limited_clients");
+
+	if (clients <= 0 || json_is_true(json_object_get(h->view->status, "leases_exhausted")))
+		return;
+	buf_printf(line, "; clients at their limit of leases: %" JSON_INTEGER_FORMAT, clients);
+	json_object_set_new(object, "lease_limited_clients", json_integer(clients));
+}
+
+static json_t *report(const struct health *h, struct buf *line)
+{
+	const struct command *c = h->command;
+	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : NULL;
+	const char *why = *h->why || h->view ? h->why : h->current->why;
+	bool has_defect = report_differences(h, line) || report_repair(h, line) || report_exhausted_leases(h, line) ||
+			  report_refused_clients(h, line) || (h->healthy && health_hosts_find_defect(&h->all, h->view, line));
+	bool healthy = h->healthy && !has_defect;
+	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
+
+	if (has_defect)
+		why = NULL;
+	else if (healthy)
+		buf_printf(line, "leader %s", leader ? leader : "unknown");
+	else if (h->view)
+		buf_printf(line, "no %s within %s", h->written ? "read confirmed" : "write committed", c->timeout);
+	else
+		buf_printf(line, "no reply from %s within %s", c->servers, c->timeout);
+	if (!h->view)
+		command_explain_silence(c, why, line);
+	else if (!healthy && why && *why)
+		buf_printf(line, ": %s", why);
+	if (!healthy)
+		json_object_set_new(object, "error", json_stringn(line->at, line->len));
+	if (h->hidden && !census_leads(h->view)) {
+		buf_puts(line, "; members not checked");
+	} else if (h->view) {
+		report_members(h, "down", line, object);
+		report_members(h, "lagging", line, object);
+		health_hosts_report(&h->all, h->view, line, object);
+		report_lease_shares(h, line, object);
+		report_outsiders(h, line, object);
+		report_memory(h, line, object);
+		report_disks(h, line, object);
+		report_exits(h, line, object);
+	} else if (c->json) {
+		report_exits(h, line, object);
+	}
+	return object;
+}
+
+static void run_probes(struct health *h)
+{
+	struct command *c = h->command;
+	uint64_t start = monotonic_ns(), retry_ns = start;
+	struct wire_line reply;
+
+	h->deadline_ns = start + c->timeout_ns;
+	for (uint64_t now = start; now < h->deadline_ns && !(h->attempts && is_done(h)); now = monotonic_ns()) {
+		command_allow_start(c, h->why);
+		if (!h->healthy)
+			h->deadline_ns = start + c->timeout_ns;
+		if (now >= retry_ns && !h->healthy) {
+			retry(h);
+			retry_ns = now + earlier(RETRY_NS, c->timeout_ns / 4) + (now - start) / 8;
+		}
+		h->send_by_ns = earlier(h->deadline_ns, now + RETRY_NS + (now - start) / 2);
+		ask(h);
+		link_sleep_until(earlier(h->deadline_ns, now + earlier(MS_NS + (now - start) / 2, POLL_MAX_NS)));
+		for (struct client *via = h->client; via < h->client + h->attempts; via++) {
+			while (!h->is_router && via->link.in >= 0 && client_hear(via, &reply, 0) == 1)
+				take(h, &reply);
+			if (!h->healthy && h->written && (h->read || h->machine)) {
+				h->healthy = true;
+				h->current = via;
+				h->deadline_ns = earlier(h->deadline_ns, monotonic_ns() + CENSUS_PATIENCE_NS);
+			}
+		}
+	}
+}
+
+json_t *health_check(struct command *c, struct buf *text)
+{
+	struct health *h = must_calloc(1, sizeof(*h));
+	json_t *verdict = NULL;
+
+	h->command = c;
+	run_probes(h);
+	if (h->is_router)
+		buf_puts(text, h->why);
+	else
+		verdict = report(h, text);
+	for (size_t i = 0; i < h->attempts; i++)
+		client_release(&h->client[i]);
+	census_release(&h->all);
+	free(h);
+	return verdict;
+}

@@ -1,0 +1,12 @@
+/* positions: parses an adapter's results for publish and poll. */
+#ifndef KVLOAD_POSITIONS_H
+#define KVLOAD_POSITIONS_H
+
+#include "cmd/kvload/cursors.h"
+
+bool positions_is_compacted(const char *text);
+
+/* Appends the result to `json`, and updates the cursors.  Returns NULL, or the form that the text should have had. */
+const char *positions_parse(struct cursors *, const struct op *, const char *text, struct buf *json);
+
+#endif

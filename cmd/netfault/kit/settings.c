@@ -1,0 +1,74 @@
+/* settings: see settings.h */
+#include "cmd/netfault/kit/settings.h"
+#include "lib/base/buf.h"
+
+#include <sys/resource.h>
+
+bool net_is_member(const struct net_options *o, const char *name)
+{
+	size_t len = strlen(name);
+
+	for (const char *list = o->topology.members; list; list = strchr(list, ','), list += list != NULL)
+		if (!strncmp(list, name, len) && (!list[len] || list[len] == ','))
+			return true;
+	return !o->topology.members;
+}
+
+bool net_cuts_only_nodes(const struct net_options *o)
+{
+	return (o->topology.nodes || o->topology.peers) && !o->topology.tcps && !o->topology.proxies;
+}
+
+void net_wrong_order(const struct net_place *p, const char *why)
+{
+	if (!p->file)
+		die_usage("--link '%s': %s", p->text, why);
+	die(EXIT_USAGE, "%s:%zu: %s", p->file, p->line, why);
+}
+
+char *net_fill_in(const char *word, const char *placeholder, const char *name)
+{
+	struct buf b = { 0 };
+	const char *hole;
+
+	for (; (hole = strstr(word, placeholder)); word = hole + strlen(placeholder)) {
+		buf_add(&b, word, (size_t)(hole - word));
+		buf_puts(&b, name);
+	}
+	buf_puts(&b, word);
+	buf_putc(&b, '\0');
+	return b.at;
+}
+
+char **net_argv(const struct net_options *o, const struct net_node *node)
+{
+	const char *shell[] = { "/bin/sh", "-c", node->command, NULL };
+	const char *const *words = node->command ? shell : (const char *const *)o->topology.argv;
+	size_t count = 0;
+	char **argv;
+
+	while (words[count])
+		count++;
+	argv = must_calloc(count + 1, sizeof(*argv));
+	for (size_t i = 0; i < count; i++)
+		argv[i] = net_fill_in(words[i], "{id}", node->name);
+	return argv;
+}
+
+void net_argv_free(char **argv)
+{
+	for (char **word = argv; *word; word++)
+		free(*word);
+	free(argv);
+}
+
+size_t net_raise_descriptor_limit(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit))
+		return 0;
+	limit.rlim_cur = limit.rlim_max;
+	setrlimit(RLIMIT_NOFILE, &limit);
+	return limit.rlim_max;
+}

@@ -1,0 +1,243 @@
+/*
+ * page: see report.h. Writes index.html, which needs no script. It refers to other files only in its links to the logs and the player.
+ *
+ * The diagrams are images with data URLs. A browser runs nothing in an image, and its ids and styles stay inside it.
+ */
+#include "cmd/netfault/report/report.h"
+#include "lib/base/err.h"
+#include "lib/base/path.h"
+#include "lib/base/os/shell.h"
+#include "lib/base/svg.h"
+#include "lib/format/trace/trace.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+static const char head[] =
+	"<!DOCTYPE html>\n<html lang='en'><meta charset='utf-8'><meta name='viewport' content='width=device-width'>\n"
+	"<style>:root{color-scheme:light dark}h2{font-size:17px;margin:28px 0 8px}\n"
+	"body{font:15px/1.5 system-ui,sans-serif;max-width:1100px;margin:24px auto;padding:0 16px}\n"
+	"h1,pre{padding:12px 16px;background:#8882;overflow-wrap:anywhere;white-space:pre-wrap}\n"
+	"h1{font-size:20px;border-left:6px solid var(--c)}#command{user-select:all;max-height:20em;overflow:auto}\n"
+	".log{font-size:12px;margin-top:-8px;text-indent:12ch hanging each-line}\n"
+	".log em{opacity:.6}mark{background:#d6272840;color:inherit}\n"
+	"img{max-width:100%}text{font-size:12px;fill:currentColor}.title{font-weight:600}\n"
+	".line{fill:none;stroke:var(--c);stroke-width:2;stroke-linecap:round;stroke-linejoin:round}\n"
+	".column2,.link{--c:#ff7f0e}.grid{stroke:#8884}.failure{--c:CanvasText;stroke-dasharray:2 5}\n"
+	"rect{fill:color-mix(in srgb,var(--c) 25%,Canvas);mix-blend-mode:darken}\n"
+	"@media(prefers-color-scheme:dark){rect{mix-blend-mode:lighten}}\n"
+	"i{display:inline-block;width:18px;height:3px;margin-left:14px;vertical-align:middle;background:var(--c)}\n"
+	"i.fault{height:14px;opacity:.25}.column0{--c:#2b7bd0}.column1,.passed{--c:#2ca02c}\n"
+	".column3,.failed,.partition{--c:#d62728}.down{--c:#777}.paused{--c:#9467bd}.skew{--c:#17becf}\n"
+	".disk{--c:#bcbd22}.crash{stroke:#777;stroke-width:1.5;pointer-events:none}</style>\n";
+
+static const char legend[] =
+	"<p><i class='column0'></i> served <i class='column3'></i> failed or unknown <i class='column1'></i> median "
+	"<i class='column2'></i> p99 <i class='fault partition'></i> partition <i class='fault link'></i> link fault "
+	"<i class='fault down'></i> node down <i class='fault paused'></i> paused <i class='fault skew'></i> clock skew "
+	"<i class='fault disk'></i> disk fault"
+	"<br>Point at a shaded area to see its fault. A grey line marks a crash, and a dotted line marks a failure.</p>\n";
+
+void report_put_text(FILE *out, const char *before, const struct buf *text, const char *after)
+{
+	fputs(before, out);
+	for (size_t at = 0, end; at < text->len; at = end + 1) {
+		for (end = at; end < text->len && text->at[end] != '\n' && text->at[end] != '\t';)
+			end++;
+		svg_text(out, text->at + at, end - at);
+		fwrite(text->at + end, 1, end < text->len, out);
+	}
+	fputs(after, out);
+}
+
+static void put_diagram(FILE *out, const struct report *r, const char *name, const char *title)
+{
+	const struct keep_name file = report_name(r, name);
+	FILE *svg = report_open(r, file.s);
+
+	if (!svg)
+		return;
+	fprintf(out, "<h2>%s (%s)</h2>\n<img alt='%s' src=\"data:image/svg+xml,", title, keep_name(r->directory, file.s).s,
+		title);
+	for (int c; (c = getc(svg)) != EOF;)
+		fprintf(out, isprint(c) && !strchr("\"#%&<>", c) ? "%c" : "%%%02X", c);
+	fputs("\">\n", out);
+	fclose(svg);
+}
+
+/* Returns 0 if the file does not exist. */
+static uint64_t size_of(const struct report *r, const char *name)
+{
+	char *path = path_of(r->directory, name);
+	struct stat st;
+	uint64_t size = stat(path, &st) ? 0 : (uint64_t)st.st_size;
+
+	free(path);
+	return size;
+}
+
+/* The first packets of hosts only show their start, so a failure without a time is drawn at the last fault. */
+static bool shows_fault(const struct report *r)
+{
+	return r->hosts && !r->at_ns && r->bands.count;
+}
+
+/* If spacetime cannot find an operation in the trace, the diagram starts 100 ms before the failure. */
+void report_draw(const struct report *r)
+{
+	static const char draw[] = "spacetime --pixels 2400 trace >\"$0\"";
+	struct buf command = { 0 }, printed = { 0 };
+	uint64_t at_ns = shows_fault(r) ? (uint64_t)(r->bands.band[r->bands.count - 1].from_s * 1e9) : r->at_ns;
+
+	if (r->spotlights.len)
+		buf_printf(&command, "%s%.*s || ", draw, (int)r->spotlights.len, r->spotlights.at);
+	buf_printf(&command, "%s --from %jums || rm -f \"$0\"%c", draw,
+		   (uintmax_t)(at_ns > 100000000 ? at_ns / 1000000 - 100 : 0), '\0');
+	(void)shell_reads(r->directory, command.at, report_name(r, "picture.svg").s, &printed);
+	buf_release(&command);
+	buf_release(&printed);
+}
+
+/* Returns the time of the failure, or the end of the run if that is unknown. */
+static uint64_t failure_time(const struct report *r)
+{
+	return r->failure_ns ? r->failure_ns : r->bands.end_ns;
+}
+
+/* Sets spacetime's option for the last crash point before the failure, if there is one. */
+static void find_crash_point(const struct report *r, struct buf *spotlight)
+{
+	char *path = path_of(r->directory, "trace");
+	struct trace_reader *reader = trace_reader_open(path);
+	struct trace_event e;
+
+	while (reader && trace_next(reader, &e) > 0 && e.at <= failure_time(r)) {
+		if (e.kind != TRACE_TRIGGER)
+			continue;
+		spotlight->len = 0;
+		buf_printf(spotlight, "--spotlight=%.*s@%juns=crash point%c", (int)e.node.len, e.node.p, (uintmax_t)e.at, '\0');
+	}
+	trace_reader_free(reader);
+	free(path);
+}
+
+/* A crash point can be long before the operations that show its damage, so it has its own diagram. */
+static void draw_crash_point(const struct report *r)
+{
+	struct buf spotlight = { 0 }, command = { 0 }, printed = { 0 };
+
+	find_crash_point(r, &spotlight);
+	if (!spotlight.len)
+		return;
+	buf_puts(&command, "spacetime --pixels 1400 --max-events 40 --title 'The last crash point'");
+	buf_put_shell_word(&command, spotlight.at);
+	buf_printf(&command, " trace >\"$0\" || rm -f \"$0\"%c", '\0');
+	(void)shell_reads(r->directory, command.at, report_name(r, "crash-point.svg").s, &printed);
+	buf_release(&spotlight);
+	buf_release(&command);
+	buf_release(&printed);
+}
+
+/* spacetime refuses a long run, so the selection narrows around the failure until it fits. */
+static void write_player(const struct report *r, const char *file)
+{
+	static const char play[] = "spacetime --play trace >\"$0\"";
+	uint64_t at_ns = failure_time(r);
+	struct buf command = { 0 }, printed = { 0 };
+
+	buf_printf(&command, "%s || ", play);
+	for (uint64_t before_ns = UINT64_C(5000000000); before_ns >= 5000000; before_ns /= 10)
+		buf_printf(&command, "%s --from %juns --to %juns || ", play, (uintmax_t)(at_ns > before_ns ? at_ns - before_ns : 0),
+			   (uintmax_t)(at_ns + before_ns / 5));
+	buf_printf(&command, "rm -f \"$0\"%c", '\0');
+	(void)shell_reads(r->directory, command.at, file, &printed);
+	buf_release(&command);
+	buf_release(&printed);
+}
+
+static void put_player_link(FILE *out, const struct report *r, const char *file)
+{
+	if (size_of(r, file))
+		fprintf(out, "<p><a id='player' href='%s#t=%juns'>Open the player at %s</a></p>\n", keep_name(r->directory, file).s,
+			(uintmax_t)failure_time(r), r->failure_ns ? "the moment of the failure" : "the end of the run");
+}
+
+static void put_command(FILE *out, const struct report *r)
+{
+	struct buf warning = { 0 };
+
+	fputs("<h2>Command to reproduce the run</h2>\n", out);
+	report_unrepeatable(r, &warning);
+	if (warning.len)
+		report_put_text(out, "<pre id='unrepeatable'>", &warning, "</pre>\n");
+	report_put_text(out, "<pre id='command'>", &r->command, "</pre>\n");
+	buf_release(&warning);
+}
+
+static void put_file_name(struct report *r, const char *file)
+{
+	if (size_of(r, file))
+		buf_printf(&r->rows, "%s, ", keep_name(r->directory, file).s);
+}
+
+/* Adds the row that names the files as the user will find them. */
+static void put_file_names(struct report *r)
+{
+	static const char *const files[] = { "why.svg", "picture.svg", "crash-point.svg", "results.json" };
+
+	buf_printf(&r->rows, FAILURE_ROW "%s/%s; beside it: ", "report", r->kept,
+		   keep_name(r->directory, report_name(r, "index.html").s).s);
+	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
+		put_file_name(r, report_name(r, files[i]).s);
+	put_file_name(r, "history");
+	put_file_name(r, "trace");
+	buf_printf(&r->rows, "%s, ", keep_name(r->directory, "log").s);
+	buf_printf(&r->rows, "%s/\n", keep_name(r->directory, "node-logs").s);
+}
+
+bool report_write(struct report *r, bool draw)
+{
+	const struct keep_name player = report_name(r, "player.html");
+	char *text = NULL;
+	size_t len = 0;
+	FILE *out = open_memstream(&text, &len);
+	bool written;
+
+	if (!out)
+		die_of_memory(BUFSIZ);
+	if (draw)
+		report_draw(r);
+	if (draw && r->hosts)
+		draw_crash_point(r);
+	fputs(head, out);
+	report_put_text(out, "<title>", &r->verdict, "</title>\n");
+	report_put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
+	report_put_text(out, "<pre style='text-indent:16ch hanging each-line'>", &r->rows, "");
+	report_put_text(out, "", &r->measurements, "");
+	fputs("</pre>\n", out);
+	if (r->earlier_losses.len)
+		report_put_text(out, "<details><summary>Earlier losses of data</summary><pre>", &r->earlier_losses,
+				"</pre></details>\n");
+	/* A run that was interrupted or has no trace has no diagram either. */
+	if (r->failed && size_of(r, report_name(r, "picture.svg").s)) {
+		write_player(r, player.s);
+		put_player_link(out, r, player.s);
+	}
+	put_command(out, r);
+	put_diagram(out, r, "why.svg", "The contradiction");
+	if (size_of(r, "history")) {
+		fputs("<h2>Throughput, latency and faults</h2>\n", out);
+		report_chart(r, size_of(r, "history"), out);
+		fputs(legend, out);
+	}
+	report_logs(r, out);
+	put_diagram(out, r, "crash-point.svg", "Messages and flushes around the last crash point");
+	put_diagram(out, r, "picture.svg", r->at_ns ? "Messages around the failure" :
+		    shows_fault(r) ? "Messages around the last fault" : "The first messages");
+	written = !fclose(out) && path_write(r->directory, report_name(r, "index.html").s, text, len);
+	free(text);
+	if (written)
+		put_file_names(r);
+	return written;
+}

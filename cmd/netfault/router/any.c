@@ -1,0 +1,100 @@
+/* any: see any.h */
+#include "cmd/netfault/router/any.h"
+#include "cmd/netfault/kit/message.h"
+
+/* True for error 11: the node cannot serve now, but another one may. */
+static bool declines(const char *line, size_t len, const char *dest_end)
+{
+	const char *type = message_type_at(line, len, dest_end);
+	struct wire_line parsed;
+
+	if (type && *type != 'e' && *type != '\\')
+		return false;
+	if (!memmem(line, len, "\"error\"", 7) || wire_parse(&parsed, line, len) || !wire_text_is(parsed.type, "error"))
+		return false;
+	return wire_line_number(WIRE_NAMES("code"), &parsed) == WIRE_UNAVAILABLE;
+}
+
+/* Returns `p` or another running node. A node outside --members may not have joined yet, so it is a last resort. */
+static struct router_end *one_of(struct router_group *g, struct router_end *p)
+{
+	size_t count = g->count;
+
+	if (!count)
+		return p;
+	for (size_t i = 0; i < 2 * count && !(p && p->up && (!p->outside || i >= count)); i++)
+		p = g->node[g->next++ % count];
+	return p;
+}
+
+struct router_end *any_serving(struct router_end *to)
+{
+	struct router_group *g = to->stands_for;
+
+	if (!g)
+		return to;
+	g->serves = one_of(g, g->serves);
+	return g->serves;
+}
+
+struct router_end *any_node(struct ends *ends, struct router_end *client)
+{
+	client->preferred = one_of(&ends->single, client->preferred);
+	if (client->preferred && client->preferred->up)
+		return client->preferred;
+	if (ends->any && any_serving(ends->any)->up)
+		return any_serving(ends->any);
+	/* Forward only if there are no local nodes. Otherwise a host whose nodes are also down would send it back. */
+	for (size_t i = ends->here; i < ends->nodes && !ends->single.count; i++)
+		if (ends->node[i]->up && !ends->node[i]->is_group)
+			return ends->node[i];
+	return NULL;
+}
+
+void any_examine_reply(struct router_end *client, struct router_end *by, const char *line, size_t len, const char *dest_end)
+{
+	struct router_end **at = client->preferred == by ? &client->preferred : &by->in->serves;
+
+	if (!declines(line, len, dest_end))
+		return;
+	/* Clients share the cursor, so the first pick may be the same node again. */
+	for (int i = 0; i < 2 && *at == by; i++)
+		*at = one_of(by->in, NULL);
+}
+
+static bool may_name_member(struct wire_text type)
+{
+	return wire_text_is(type, "status") || wire_text_is(type, "scrub") || wire_text_is(type, "backup");
+}
+
+/* Returns "*", or the node that the request names in its field `member`. */
+static const char *dest_in_group(const char *line, size_t len, const char *dest_end, char member[static WIRE_NAME_BYTES_MAX + 1])
+{
+	const char *type = message_type_at(line, len, dest_end);
+	struct wire_line parsed;
+	struct wire_value field;
+
+	if ((type && *type != 's' && *type != 'b') || !memmem(line, len, "\"member\"", strlen("\"member\"")) ||
+	    wire_parse(&parsed, line, len) || !may_name_member(parsed.type))
+		return "*";
+	wire_line_body(WIRE_NAMES("member"), &parsed, &field);
+	return wire_string(&field, member, WIRE_NAME_BYTES_MAX) && !wire_name_wrong(member) ? member : "*";
+}
+
+const char *any_readdress(struct buf *copy, const char *line, size_t *len, struct wire_text dest)
+{
+	struct buf *b = message_blank(copy);
+	const char *end = line + *len, *rest = dest.p + dest.len;
+	char member[WIRE_NAME_BYTES_MAX + 1];
+	struct wire_line parsed;
+
+	if (dest.p > line && dest.p < end) {
+		buf_add(b, line, (size_t)(dest.p - line));
+		buf_puts(b, dest_in_group(line, *len, rest, member));
+		buf_add(b, rest, (size_t)(end + 1 - rest));
+	} else if (!message_parse(&parsed, line, *len)) {       /* dest had an escape */
+		message_compose(b, parsed.src, wire_text_of(dest_in_group(line, *len, NULL, member)), parsed.body);
+	}
+	*len = b->len - 1;
+	return b->at;
+}

@@ -1,0 +1,75 @@
+/* paths: the rules that the general path and the fast path share.  They are inline because they run for every line. */
+#ifndef NETFAULT_ROUTER_PATHS_H
+#define NETFAULT_ROUTER_PATHS_H
+
+#include "cmd/netfault/kit/message.h"
+#include "cmd/netfault/router/any.h"
+#include "cmd/netfault/router/deliver.h"
+
+#include <stdio.h>
+
+/* Extracts src and dest without parsing.  Fails if a name has an escape. */
+static inline bool path_scan_names(const char *line, size_t len, struct wire_text *src, struct wire_text *dest)
+{
+	return !wire_route(line, len, src, dest) && src->len <= WIRE_NAME_BYTES_MAX && dest->len <= WIRE_NAME_BYTES_MAX;
+}
+
+/* Finds a field without parsing.  It usually follows the type directly.  A false match only causes a needless wait. */
+static inline bool path_has_field(const char *line, size_t len, const char *dest_end, const char *name, size_t name_len)
+{
+	const char *p = message_type_at(line, len, dest_end), *end = line + len, *quote;
+
+	if (p) {
+		quote = memchr(p, '"', (size_t)(end - p));
+		if (quote && quote[1] == ',' && (size_t)(end - quote) > name_len + 2 && !memcmp(quote + 2, name, name_len))
+			return true;
+	}
+	return memmem(line, len, name, name_len) != NULL;
+}
+
+#define PATH_HAS_FIELD(line, len, dest_end, name) path_has_field(line, len, dest_end, name, sizeof(name) - 1)
+
+/* If there are only groups, and more than one, "*" is ambiguous and means no node. */
+static inline bool path_is_for_any_node(const struct ends *ends, const struct router_end *from, struct wire_text dest)
+{
+	return from->role == ROUTER_CLIENT && wire_text_is(dest, "*") && !ends->unclear;
+}
+
+/* As any_node, and counts the line as lost if no node is up. */
+static inline struct router_end *path_any_node(struct delivery *d, struct router_end *client)
+{
+	struct router_end *to = any_node(d->ends, client);
+
+	d->losses->count[LOSS_DOWN] += !to;
+	return to;
+}
+
+/* A notice from `net` is for one node. A filter forwards it with all other lines, but no group may receive it. */
+static inline bool path_is_from_network(struct wire_text src)
+{
+	return wire_text_is(src, "net");
+}
+
+static inline void path_note_reply(struct router_end *client, struct router_end *by, const char *line, size_t len,
+				   const char *dest_end)
+{
+	if (by && (client->preferred == by || (by->in && by->in->serves == by)))
+		any_examine_reply(client, by, line, len, dest_end);
+}
+
+/*
+ * Replies with error 11 to a request that no node of the group has received, even if another netfault forwarded it.
+ * The client then knows that the request had no effect, and can retry.
+ */
+static inline void path_refuse_for_group(struct delivery *d, const char *group, const char *text, size_t len)
+{
+	char why[WIRE_NAME_BYTES_MAX + sizeof("no node of '' can be reached")];
+	struct wire_line line;
+
+	if (message_parse(&line, text, len) || line.in_reply_to.kind != WIRE_ABSENT)
+		return;
+	snprintf(why, sizeof(why), "no node of '%s' can be reached", group);
+	deliver_error(d, line.src, line.msg_id.json, WIRE_UNAVAILABLE, why);
+}
+
+#endif

@@ -1,0 +1,218 @@
+/* seeds: see seeds.h. The search. */
+#include "cmd/netfault/keep/keep.h"
+#include "cmd/netfault/seeds/causes.h"
+#include "cmd/netfault/seeds/inside.h"
+#include "cmd/netfault/seeds/summary.h"
+#include "cmd/netfault/seeds/warnings.h"
+#include "lib/base/visible.h"
+#include "lib/base/write.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+enum { REPORTS_MAX = 20 };
+
+struct search {
+	const struct seeds_options *options;
+	struct warnings warnings;
+	struct summary summary;
+	struct causes causes;
+	uint64_t end;                   /* the run that has ended the search, or the number of seeds */
+	bool finished;                  /* all runs before `end` have a verdict */
+	size_t reported;                /* causes */
+};
+
+static struct recipe make(void *what, uint64_t i)
+{
+	const struct search *s = what;
+
+	return recipe_for_seed(s->options, seeds_range_at(&s->options->range, i));
+}
+
+static struct recipe make_staged(void *what, uint64_t i)
+{
+	struct recipe r = make(what, i);
+
+	if (stage_path(i))
+		recipe_add(&r, "keep", stage_path(i));
+	return r;
+}
+
+static bool ends_search(void *what, uint64_t i, const struct verdict *v)
+{
+	struct search *s = what;
+
+	if (!v->status)
+		warnings_add(&s->warnings, i, v->failure.rows);
+	summary_add(&s->summary, i, &v->failure.coverage);
+	if (v->status == EXIT_NO) {
+		causes_add(&s->causes, i, v);
+		return !s->options->keeps_going;
+	}
+	stage_discard(i);
+	return v->status;
+}
+
+/* Prints to stderr what the passing runs have tested. */
+static void print_tested(struct search *s)
+{
+	summary_print(&s->summary);
+	if (!s->warnings.runs)
+		return;
+	warn("%ju passed with a warning, first seed %ju", (uintmax_t)s->warnings.runs,
+	     (uintmax_t)seeds_range_at(&s->options->range, s->warnings.first));
+	warnings_print(stderr, &s->warnings, &s->options->range);
+}
+
+static void on_stop(void *what, int sig, struct progress *progress)
+{
+	struct search *s = what;
+	const struct seeds_range *range = &s->options->range;
+	const bool lists_causes = s->options->keeps_going && s->causes.count;
+	struct seeds_range unreported = { .count = 0 };
+
+	stage_close();
+	keep_close();
+	/* After the search, the pool's runs are those of the shrinking or of the report. */
+	if (s->finished)
+		*progress = (struct progress){ .next = s->end };
+	causes_settle(&s->causes, range->count);
+	if (!lists_causes || !s->finished)
+		print_tested(s);
+	if (lists_causes && !s->finished)
+		causes_print(stderr, &s->causes, range, progress->next - progress->count);
+	for (size_t i = s->reported; i < least(s->causes.count, lists_causes ? REPORTS_MAX : 1); i++)
+		seeds_range_append(&unreported, seeds_range_at(range, s->causes.cause[i].first));
+	interrupt_print(range, sig, progress, lists_causes ? "ran" : "passed", &unreported);
+}
+
+static void print_passed(struct search *s)
+{
+	const struct seeds_range *range = &s->options->range;
+
+	/* The summary goes to stderr and comes first, because scripts match stdout or the last line. */
+	summary_print(&s->summary);
+	printf("%ju seed%s, none fails", (uintmax_t)range->count, range->count == 1 ? "" : "s");
+	if (s->warnings.runs)
+		printf("; %ju passed with a warning, first seed %ju", (uintmax_t)s->warnings.runs,
+		       (uintmax_t)seeds_range_at(range, s->warnings.first));
+	putchar('\n');
+	warnings_print(stdout, &s->warnings, range);
+}
+
+/* Copies stdin to a file that all runs read. Returns -1 if stdin is a terminal. */
+static int read_input(void)
+{
+	int fd = isatty(STDIN_FILENO) ? -1 : must_memfd();
+
+	if (fd >= 0 && !write_from(fd, STDIN_FILENO))
+		die(EXIT_SYSTEM, "cannot read 'stdin': %s", strerror(errno));
+	return fd;
+}
+
+/* Shrinks and reports a failure.  A system error on the way does not hide it, but decides the exit status. */
+static enum exit_status report_cause(struct pool *p, struct search *s, const struct cause *c)
+{
+	struct net_options options = s->options->net->options;
+	struct recipe recipe = make(s, c->first);
+	struct shrunk shrunk = shrink(p, s->options, &recipe, &c->verdict);
+	struct buf directory = { 0 };
+	bool complete = !p->broken.len;
+
+	pool_hide(p);
+	if (!complete)
+		warn("cannot finish shrinking: %.*s", (int)p->broken.len, p->broken.at);
+	if (s->options->keeps_going && options.trial.keep && strcmp(options.trial.keep, "/dev/null") != 0) {
+		buf_printf(&directory, "%s/seed-%ju%c", options.trial.keep, (uintmax_t)recipe.seed, '\0');
+		options.trial.keep = directory.at;
+	}
+	recipe_remove(&recipe, "keep");
+	complete &= report(p, &options, &recipe, &c->verdict, stage_path(c->first), &shrunk);
+	recipe_release(&shrunk.regression.recipe);
+	buf_release(&directory);
+	buf_release(&p->broken);
+	recipe_release(&recipe);
+	return complete ? EXIT_NO : EXIT_SYSTEM;
+}
+
+static enum exit_status report_all_causes(struct pool *p, struct search *s)
+{
+	const bool shows = p->shows;
+	enum exit_status status = EXIT_NO;
+
+	pool_hide(p);
+	print_tested(s);
+	causes_print(stdout, &s->causes, &s->options->range, s->end);
+	if (s->causes.count > REPORTS_MAX)
+		warn("only the first %d causes get a report: run another cause with its seed in --seeds", REPORTS_MAX);
+	for (; s->reported < least(s->causes.count, REPORTS_MAX); s->reported++) {
+		putchar('\n');
+		fflush(stdout);
+		p->shows = shows;
+		if (report_cause(p, s, &s->causes.cause[s->reported]) == EXIT_SYSTEM)
+			status = EXIT_SYSTEM;
+	}
+	return status;
+}
+
+/* Explains a run that has tested nothing.  Its options came from this command line, so a usage error is the user's. */
+static enum exit_status report_obstacle(uint64_t seed, const struct verdict *v)
+{
+	struct buf why = { 0 };
+
+	verdict_obstacle(v, &why);
+	if (v->status < EXIT_SYSTEM && v->failure.source != FAILURE_INPUT)
+		fputs(v->log.at, stderr);
+	else
+		warn("seed %ju: %.*s", (uintmax_t)seed, (int)why.len, why.at);
+	if (v->failure.source == FAILURE_INPUT)
+		visible_print(stderr, v->failure.rows, strlen(v->failure.rows));
+	buf_release(&why);
+	return v->status < EXIT_SYSTEM ? (enum exit_status)v->status : EXIT_SYSTEM;
+}
+
+/* `last` is the verdict of the run that has ended the search, if one has. */
+static enum exit_status conclude(struct pool *p, struct search *s, const struct verdict *last)
+{
+	enum exit_status status = EXIT_DONE;
+
+	s->finished = true;
+	causes_settle(&s->causes, s->end + 1);
+	if (s->causes.count)
+		status = s->options->keeps_going ? report_all_causes(p, s) : report_cause(p, s, s->causes.cause);
+	pool_hide(p);
+	if (last->status > EXIT_NO)
+		return report_obstacle(seeds_range_at(&s->options->range, s->end), last);
+	if (!s->causes.count)
+		print_passed(s);
+	return status;
+}
+
+enum exit_status seeds_run(const struct seeds_options *o)
+{
+	struct search search = { .options = o };
+	struct verdict last = { .status = 0 };
+	enum exit_status status;
+	struct pool pool;
+	int input;
+
+	/* The pool blocks the stop signals, so a read after it opens could not be interrupted. */
+	input = o->net->options.virtual_time.hosts ? -1 : read_input();
+	pool_open(&pool, o->jobs);
+	pool.input = input;
+	pool.on_stop = on_stop;
+	pool.context = &search;
+	if (!o->shrink_ns)
+		stage_open();
+	search.end = pool_first(&pool, o->range.count, make_staged, ends_search, &search, &last);
+	status = conclude(&pool, &search, &last);
+	stage_close();
+	if (pool.input >= 0)
+		close(pool.input);
+	buf_release(&last.log);
+	causes_release(&search.causes);
+	summary_release(&search.summary);
+	warnings_release(&search.warnings);
+	return status;
+}

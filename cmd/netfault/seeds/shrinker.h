@@ -1,0 +1,35 @@
+/* shrinker: the state of one shrinking, its trial runs, and the steps that remove or simplify its items.  shrink.c orders them. */
+#ifndef NETFAULT_SEEDS_SHRINKER_H
+#define NETFAULT_SEEDS_SHRINKER_H
+
+#include "cmd/netfault/seeds/inside.h"
+
+struct shrinker {
+	struct pool *pool;
+	struct recipe base;             /* without the items */
+	struct recipe whole;            /* the base before its duration, clients and requests were reduced */
+	struct items items;
+	const struct maelstrom_options *workload;       /* or NULL */
+	const struct verdict *verdict;  /* of the original run */
+
+	/* The current pass: pieces of `size` remaining items, starting from the end. */
+	size_t *live, live_count, size, skipped;
+
+	/* The size of the smallest failing run so far, and the control run. */
+	uint64_t requests, until_ns;
+	uint64_t calm_ns, load_ns;      /* of an original run of hosts: its calm and its hosts_time; 0: none */
+	uint64_t failed_ns;             /* the time of its failure; 0: unknown */
+	struct recipe control;
+	bool needs_control, controlled;
+};
+
+bool shrinker_is_over(const struct shrinker *);
+/* True if one recipe, with the items, fails as the original run did, and the other passes.  Either may be NULL. */
+bool shrinker_holds(struct shrinker *, const struct recipe *fails, const struct recipe *passes);
+
+/* Removes requests, or faults and link options. Returns true if any was removed. */
+bool shrinker_drop_items(struct shrinker *, bool requests);
+void shrinker_isolate_trigger(struct shrinker *);
+void shrinker_generalize_file(struct shrinker *, struct fault_file_damage *);
+
+#endif
