@@ -16,15 +16,16 @@ TLS ?= $(if $(NOT_GLIBC),no,yes)
 SSL = $(if $(filter no,$(TLS)),,ssl)
 
 # The modules of lib that each tool uses, besides base and the top of core/kit: directories with their subdirectories, or single files.
-NODE_MODULES       = node core/flow core/kit/consensus format/log format/redis_value.c
-hashring_MODULES   = core/ring
+REQUEST_MODULES    = format/operation_table.c format/request_table.c
+NODE_MODULES       = node core/flow core/kit/consensus format/log format/redis_value.c $(REQUEST_MODULES)
+hashring_MODULES   = core/ring $(REQUEST_MODULES)
 kv_MODULES         = client core/fault format/log format/plan
 kv-redis_MODULES   = $(patsubst %,client/%.c,bytes client client_reply link race request servers unicast) core/ring/sha1.c \
 	format/redis_value.c
 kvload_MODULES     = client/exits.c client/link.c client/race.c core/fault format/bands.c format/plan format/trace
 lincheck_MODULES   = core/kit/search core/lin core/stream format/names.c
 netfault_MODULES   = core/fault core/stream format/bands.c format/inodes.c format/log/presence.c format/names.c format/plan \
-	format/trace format/unsynced
+	format/trace format/unsynced $(REQUEST_MODULES)
 paxos-node_MODULES = $(NODE_MODULES) core/paxos
 raft-node_MODULES  = $(NODE_MODULES) core/raft
 simtime_MODULES    = format/inodes.c format/unsynced
@@ -290,7 +291,7 @@ endif
 SEARCH         = $(BUILD)/search
 SEARCH_TOOLS   = raft-node paxos-node kv netfault
 SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base client core/flow core/kit core/paxos core/raft format/log node) \
-	lib/format/redis_value.c $(patsubst %,cmd/%/%,kv paxos-node raft-node),$(SOURCES))
+	lib/format/redis_value.c $(REQUEST_MODULES:%=lib/%) $(patsubst %,cmd/%/%,kv paxos-node raft-node),$(SOURCES))
 SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
 
 $(SEARCH)/%.o: %.c $(BUILD)/flags

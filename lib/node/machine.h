@@ -13,15 +13,6 @@
 
 struct node;
 
-enum machine_class {
-	MACHINE_READ, MACHINE_WRITE,
-	MACHINE_WRITE_2,        /* nodes of release 0.1.0 do not understand it: see consensus/upgrade.c */
-	MACHINE_WRITE_4,        /* likewise for releases up to 0.3.0 */
-	MACHINE_WRITE_5,        /* likewise for releases up to 0.4.0 */
-	MACHINE_KEEP,           /* of a lease: for the leader, see requests/lease.c */
-	MACHINE_UNKNOWN,
-};
-
 enum machine_more {
 	MACHINE_MORE,           /* there is more of the snapshot: call again */
 	MACHINE_WAIT,           /* there will be: node_machine_ready says when */
@@ -33,9 +24,9 @@ enum machine_more {
 
 struct machine {
 	/* *error: NULL, or why the request is malformed. */
-	enum machine_class (*classify)(void *, struct wire_text type, struct wire_text body, const char **error);
+	struct kv_class (*classify)(void *, struct wire_text type, struct wire_text body, const char **error);
 	/* NULL, or the same of a line, and what need not be looked for again when it is applied. */
-	enum machine_class (*classify_line)(void *, const struct wire_line *, struct kv_places *, const char **error);
+	struct kv_class (*classify_line)(void *, const struct wire_line *, struct kv_places *, const char **error);
 	/* True: answered.  False: node_applied comes later. */
 	bool (*apply)(void *, uint64_t index, struct wire_text command, struct buf *answer);
 	/* NULL, or: this command comes soon, in a long row of them. */

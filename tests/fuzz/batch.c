@@ -33,7 +33,7 @@ static void handle_line(struct wire_text text)
 		end_batch();
 		return;
 	}
-	is_request = kv_classify(line.type.p, line.type.len, line.body.p, line.body.len, &error) != KV_UNKNOWN && !error;
+	is_request = kv_classify(line.type.p, line.type.len, line.body.p, line.body.len, &error).kind != KV_UNKNOWN && !error;
 	if (batch_parse(line.body, &batch)) {
 		/* No client can make a leader log a batch of its own. */
 		CHECK(!is_request);

@@ -32,13 +32,13 @@ struct node {
 static void put_reply_fields(struct node *n, const struct wire_line *line, struct buf *out)
 {
 	const char *error = NULL;
-	enum kv_class class;
+	enum kv_class_kind class;
 
 	if (wire_text_is(line->type, "status")) {
 		buf_printf(out, "\"type\":\"status_ok\",\"leader\":\"n1\"%s", n->reports_version_4 ? ",\"timers\":0" : "");
 		return;
 	}
-	class = kv_classify(line->type.p, line->type.len, line->body.p, line->body.len, &error);
+	class = kv_classify(line->type.p, line->type.len, line->body.p, line->body.len, &error).kind;
 	CHECK(class != KV_UNKNOWN && !error);
 	if (class == KV_READ)
 		kv_read(n->kv, line->body.p, line->body.len, out);

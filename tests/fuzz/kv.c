@@ -145,7 +145,7 @@ static void command(struct play *p, const struct wire_line *line)
 	struct kv_places places;
 	size_t len = line->body.len;
 	uint64_t before = kv_fingerprint(p->kv);
-	enum kv_class class = kv_classify(line->type.p, line->type.len, body, len, &error);
+	enum kv_class_kind class = kv_classify(line->type.p, line->type.len, body, len, &error).kind;
 
 	p->answer.len = p->twin_answer.len = 0;
 	kv_read(p->kv, body, len, &p->answer);
@@ -156,7 +156,7 @@ static void command(struct play *p, const struct wire_line *line)
 	p->answer.len = p->twin_answer.len = 0;
 	kv_apply(p->kv, ++p->index, body, len, &p->answer);
 	/* One of them has read it before its turn. */
-	CHECK(kv_classify_line(line, &places, &same_error) == class && same_error == error);
+	CHECK(kv_classify_line(line, &places, &same_error).kind == class && same_error == error);
 	kv_expect(p->twin, p->index, body, len, &places);
 	kv_apply(p->twin, p->index, body, len, &p->twin_answer);
 	check_same(p);

@@ -219,7 +219,7 @@ static void any_command(struct world *w, struct group *g)
 	if (options & 128)
 		buf_printf(b, ",\"lease_id\":%ju", (uintmax_t)pick_index(w, g));
 	buf_add(b, "}", 2);
-	switch (kv_classify(type, strlen(type), b->at, b->len - 1, &error)) {
+	switch (kv_classify(type, strlen(type), b->at, b->len - 1, &error).kind) {
 	case KV_READ:
 		ask(w, g, b->at);
 		break;

@@ -53,7 +53,7 @@ static void execute(struct replica *r, const struct wire_line *line)
 {
 	struct kv_places places;
 	const char *error;
-	enum kv_class class = kv_classify_line(line, &places, &error);
+	enum kv_class_kind class = kv_classify_line(line, &places, &error).kind;
 
 	r->reply.len = 0;
 	if (error || class == KV_UNKNOWN)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/core/kit/sort.h"
+#include "lib/format/operation_table.h"
 #include "cmd/hashring/input/keys.h"
 
 enum { KEEP_BYTES = 1 << 16, EXCERPT_BYTES = 64 };
@@ -145,6 +146,19 @@ static enum wire_code add_key(struct place *p, const struct wire_value *value, c
 	return 0;
 }
 
+#define INDEX_IS_LOCAL "a log index is valid in one group only, and keys can move: "
+
+/* Returns why an operation of this kind cannot be routed, or NULL. */
+static const char *unroutable(const struct place *p, enum op_kind kind)
+{
+	if (op_rows[kind].operands == OPERANDS_SESSION)
+		return "a condition on a session has no key, so it cannot be routed; select a node with --to";
+	if (!p->needs || op_rows[kind].operands != OPERANDS_KEY_INDEX)
+		return NULL;
+	return kind == OP_ABSENT ? INDEX_IS_LOCAL "use \"missing\" in place of \"absent\"" :
+				   INDEX_IS_LOCAL "use \"is\" in place of \"unchanged\"";
+}
+
 static enum wire_code add_operations(struct place *p, const struct wire_value *txn)
 {
 	struct wire_value first = { .kind = WIRE_ABSENT }, operation, name, key;
@@ -154,17 +168,13 @@ static enum wire_code add_operations(struct place *p, const struct wire_value *t
 		return refuse(p, WIRE_MALFORMED, "the txn is not an array");
 	for (bool more = wire_walk_init(&walk, txn->json); more && wire_walk_next(&walk, &operation);) {
 		enum wire_code code;
+		enum op_kind kind;
+		const char *why;
 
 		if (!wire_walk_init(&inner, operation.json) || !wire_walk_next(&inner, &name) || !wire_walk_next(&inner, &key))
 			return refuse(p, WIRE_MALFORMED, "an operation without a key");
-		if (wire_is(&name, "session"))
-			return refuse(p, WIRE_ABORT, "a condition on a session has no key, so it cannot be routed; select a node with --to");
-		if (p->needs && wire_is(&name, "unchanged"))
-			return refuse(p, WIRE_ABORT, "a log index is valid in one group only, and keys can move: "
-						     "use \"is\" in place of \"unchanged\"");
-		if (p->needs && wire_is(&name, "absent"))
-			return refuse(p, WIRE_ABORT, "a log index is valid in one group only, and keys can move: "
-						     "use \"missing\" in place of \"absent\"");
+		if (op_kind_of(&name, &kind) && (why = unroutable(p, kind)))
+			return refuse(p, WIRE_ABORT, why);
 		if (first.kind == WIRE_ABSENT)
 			first = key;
 		code = add_key(p, &key, &first);
@@ -177,15 +187,14 @@ static enum wire_code add_operations(struct place *p, const struct wire_value *t
 
 enum wire_code place_find(const struct request *r, struct place *p)
 {
-	static const char *const keyed[] = { "read", "write", "cas", "delete" };
-	const struct wire_value *type = &r->part[REQUEST_TYPE].value, *key = &r->part[REQUEST_KEY].value;
+	enum request_id id = request_id_of_value(&r->part[REQUEST_TYPE].value);
+	const struct wire_value *key = &r->part[REQUEST_KEY].value;
 
 	p->owner = RING_NONE;
 	p->slots = 0;
-	for (size_t i = 0; i < sizeof keyed / sizeof *keyed; i++)
-		if (wire_is(type, keyed[i]))
-			return add_key(p, key, key);
-	return wire_is(type, "txn") ? add_operations(p, &r->part[REQUEST_TXN].value) : 0;
+	if (request_row_has_single_key(&request_rows[id]))
+		return add_key(p, key, key);
+	return id == REQUEST_txn ? add_operations(p, &r->part[REQUEST_TXN].value) : 0;
 }
 
 enum wire_code place_find_key(const struct wire_value *key, struct place *p)

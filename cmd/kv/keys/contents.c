@@ -1,6 +1,7 @@
 /* contents: see contents.h */
 #include "cmd/kv/keys/contents.h"
 #include "lib/base/err.h"
+#include "lib/format/request_table.h"
 
 #include <sodium.h>
 
@@ -8,7 +9,6 @@
 enum field { KEY, SESSION, LOCK, LEASE, INSTANCE, RESERVED, VERSION, FORGOTTEN, STATE, DELETED, KINDS,
 	     INDEX = KINDS, TOKEN, FIELDS };
 
-enum { NEWEST_VERSION = 6 };    /* of the store */
 
 /* A snapshot has its records in this order. */
 enum rank { RANK_VERSION_3, RANK_FORGOTTEN, RANK_VERSION_2, RANK_LEASE, RANK_OTHER };
@@ -92,7 +92,7 @@ static const char *add_version(struct contents *c, struct wire_text record, cons
 	if (wire_text_is(version->json, "2"))
 		return add_name(c, VERSION, version->json);
 	wire_body(WIRE_NAMES("offset"), record, &offset);
-	if (!wire_u64(version, &number) || number < 3 || number > NEWEST_VERSION || !wire_u64(&offset, &c->offset))
+	if (!wire_u64(version, &number) || number < 3 || number > STORE_VERSION || !wire_u64(&offset, &c->offset))
 		return "the state is of a later version of this program";
 	/* The record of a later version replaces that of version 3. */
 	return add_name(c, VERSION, wire_text_of("3"));

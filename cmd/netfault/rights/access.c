@@ -1,5 +1,6 @@
 /* access: see access.h */
 #include "cmd/netfault/rights/access.h"
+#include "lib/format/request_table.h"
 
 #include <assert.h>
 #include <string.h>
@@ -11,36 +12,24 @@ struct type { const char *name; size_t len; enum access_type is; };
 
 #define TYPE(name, is) { name, sizeof(name) - 1, is }
 
-/* Any type that is not listed counts as an ordinary request. */
+/* The messages that are not requests.  Any type that neither this table nor request_table.h lists counts as an ordinary request. */
 static const struct type types[] = {
-	TYPE("init", ACCESS_INIT), TYPE("join", ACCESS_CHANGE), TYPE("nack", ACCESS_BETWEEN),
-	TYPE("sync", ACCESS_BETWEEN), TYPE("tick", ACCESS_BETWEEN),
-	TYPE("error", ACCESS_BETWEEN), TYPE("hello", ACCESS_BETWEEN), TYPE("leave", ACCESS_CHANGE),
-	TYPE("scrub", ACCESS_CHANGE),
-	TYPE("accept", ACCESS_BETWEEN), TYPE("backup", ACCESS_CHANGE), TYPE("chosen", ACCESS_BETWEEN),
-	TYPE("status", ACCESS_STATUS),
-	TYPE("catchup", ACCESS_BETWEEN), TYPE("forward", ACCESS_BETWEEN), TYPE("prepare", ACCESS_BETWEEN),
-	TYPE("promise", ACCESS_BETWEEN),
-	TYPE("sync_ok", ACCESS_BETWEEN),
-	TYPE("accepted", ACCESS_BETWEEN), TYPE("hello_ok", ACCESS_BETWEEN), TYPE("snapshot", ACCESS_CHANGE),
-	TYPE("transfer", ACCESS_CHANGE),
-	TYPE("siblings", ACCESS_BETWEEN),
-	TYPE("flushing", ACCESS_BETWEEN), TYPE("identity", ACCESS_BETWEEN), TYPE("fragment", ACCESS_BETWEEN),
-	TYPE("peer_down", ACCESS_BETWEEN), TYPE("long_line", ACCESS_BETWEEN),
-	TYPE("forward_ok", ACCESS_BETWEEN),
-	TYPE("prepare_now", ACCESS_BETWEEN), TYPE("timeout_now", ACCESS_BETWEEN), TYPE("fragment_ok", ACCESS_BETWEEN),
-	TYPE("request_vote", ACCESS_BETWEEN),
-	TYPE("chosen_values", ACCESS_BETWEEN),
-	TYPE("append_entries", ACCESS_BETWEEN), TYPE("cluster_exists", ACCESS_BETWEEN),
-	TYPE("request_vote_ok", ACCESS_BETWEEN),
-	TYPE("install_snapshot", ACCESS_BETWEEN),
-	TYPE("append_entries_ok", ACCESS_BETWEEN),
-	TYPE("install_snapshot_ok", ACCESS_BETWEEN),
+	TYPE("init", ACCESS_INIT), TYPE("nack", ACCESS_BETWEEN), TYPE("sync", ACCESS_BETWEEN),
+	TYPE("tick", ACCESS_BETWEEN), TYPE("error", ACCESS_BETWEEN), TYPE("hello", ACCESS_BETWEEN),
+	TYPE("accept", ACCESS_BETWEEN), TYPE("chosen", ACCESS_BETWEEN), TYPE("catchup", ACCESS_BETWEEN),
+	TYPE("forward", ACCESS_BETWEEN), TYPE("prepare", ACCESS_BETWEEN), TYPE("promise", ACCESS_BETWEEN),
+	TYPE("sync_ok", ACCESS_BETWEEN), TYPE("accepted", ACCESS_BETWEEN), TYPE("hello_ok", ACCESS_BETWEEN),
+	TYPE("siblings", ACCESS_BETWEEN), TYPE("flushing", ACCESS_BETWEEN), TYPE("identity", ACCESS_BETWEEN),
+	TYPE("fragment", ACCESS_BETWEEN), TYPE("peer_down", ACCESS_BETWEEN), TYPE("long_line", ACCESS_BETWEEN),
+	TYPE("forward_ok", ACCESS_BETWEEN), TYPE("prepare_now", ACCESS_BETWEEN), TYPE("timeout_now", ACCESS_BETWEEN),
+	TYPE("fragment_ok", ACCESS_BETWEEN), TYPE("request_vote", ACCESS_BETWEEN), TYPE("chosen_values", ACCESS_BETWEEN),
+	TYPE("append_entries", ACCESS_BETWEEN), TYPE("cluster_exists", ACCESS_BETWEEN), TYPE("request_vote_ok", ACCESS_BETWEEN),
+	TYPE("install_snapshot", ACCESS_BETWEEN), TYPE("append_entries_ok", ACCESS_BETWEEN), TYPE("install_snapshot_ok", ACCESS_BETWEEN),
 };
 
 enum { TYPES = sizeof(types) / sizeof(*types), LENGTHS = 32 };
 
-/* A filter: for each length, the first letters of the listed types. Most requests miss it. */
+/* A filter: for each length, the first letters of the types other than ACCESS_REQUEST. Most requests miss it. */
 static uint32_t first_letters[LENGTHS];
 
 static inline uint32_t letter_bit(char c)
@@ -48,11 +37,21 @@ static inline uint32_t letter_bit(char c)
 	return UINT32_C(1) << (c & 31);
 }
 
+static enum access_type type_of_request(enum request_id id)
+{
+	enum request_sender sender = request_rows[id].sender;
+
+	return sender == SENDER_ADMIN ? ACCESS_CHANGE : sender == SENDER_ANYONE ? ACCESS_STATUS : ACCESS_REQUEST;
+}
+
 __attribute__((constructor))
 static void note_first_letters(void)
 {
 	for (size_t i = 0; i < TYPES; i++)
 		first_letters[types[i].len] |= letter_bit(*types[i].name);
+	for (enum request_id id = 0; id != REQUEST_UNKNOWN; id++)
+		if (type_of_request(id) != ACCESS_REQUEST)
+			first_letters[request_rows[id].type.len] |= letter_bit(*request_rows[id].type.p);
 }
 
 enum access_type access_type(struct wire_text type)
@@ -62,7 +61,12 @@ enum access_type access_type(struct wire_text type)
 	for (size_t i = 0; i < TYPES; i++)
 		if (types[i].len == type.len && !memcmp(types[i].name, type.p, type.len))
 			return types[i].is;
-	return ACCESS_REQUEST;
+	return type_of_request(request_id_of(type));
+}
+
+static bool is_for_clients(enum access_type type)
+{
+	return type == ACCESS_REQUEST || type == ACCESS_STATUS;
 }
 
 /* --- The fast check --- */
@@ -178,7 +182,7 @@ static bool is_sure_request(const struct access_line *l)
 	if (l->src_is != ACCESS_CLIENT || l->dest_is == ACCESS_CLIENT || l->dest_is == ACCESS_NET)
 		return false;
 	rest = parse_head(l, &type);
-	return rest && access_type(type) <= ACCESS_STATUS &&
+	return rest && is_for_clients(access_type(type)) &&
 	       (!has_word(rest, l->text + l->len, PAIRS) || !has_word(rest, l->text + l->len, SRC | TYPE | REPLY));
 }
 
@@ -269,7 +273,7 @@ static enum access_why of_client(enum access access, const struct access_line *l
 		return access == ACCESS_CONTROL || wire_text_is(parsed->type, "exits") ? ACCESS_PASSES : ACCESS_TO_NET;
 	if (l->dest_is == ACCESS_CLIENT)
 		return ACCESS_TO_CLIENT;
-	if (type >= ACCESS_BETWEEN || parsed->in_reply_to.kind != WIRE_ABSENT)
+	if (type == ACCESS_BETWEEN || type == ACCESS_INIT || parsed->in_reply_to.kind != WIRE_ABSENT)
 		return ACCESS_NO_REQUEST;
 	if (type == ACCESS_STATUS || (type == ACCESS_CHANGE) == (access == ACCESS_CONTROL))
 		return ACCESS_PASSES;

@@ -1,6 +1,7 @@
-/* check: see check.h.  The tables list all that a client may send. */
+/* check: see check.h.  The tables of requests and operations in lib/format list all that a client may send. */
 #include "cmd/netfault/rights/check.h"
 #include "lib/base/json/plain_write.h"
+#include "lib/format/operation_table.h"
 #include "cmd/netfault/rights/pass.h"
 
 #define TEXT(literal) { literal, sizeof(literal) - 1 }
@@ -9,50 +10,29 @@ static const struct wire_text ALL_KEYS = TEXT("");
 
 /* --- Transactions --- */
 
-/* `session` is missing on purpose: it imports the replies of any session. */
-static const struct operation {
-	const char *name;
-	enum right right;
-	pass_function *pass_argument;
-} operations[] = {
-	{ "w", RIGHT_WRITE, pass_as_is },
-	{ "get", RIGHT_READ, pass_as_is },
-	{ "unchanged", RIGHT_READ, pass_as_is },
-	{ "missing", RIGHT_READ, pass_as_is },
-	{ "ttl", RIGHT_WRITE, pass_as_is },
-	{ "d", RIGHT_WRITE, pass_as_is },
-	{ "r", RIGHT_READ, pass_as_is },
-	{ "is", RIGHT_READ, pass_as_is },
-	{ "absent", RIGHT_READ, pass_as_is },
-	{ "append", RIGHT_WRITE, pass_as_is },
-	{ "add", RIGHT_WRITE, pass_as_is },
-	{ "bind", RIGHT_WRITE, pass_lease },
-	{ 0 },
-};
-
 static bool pass_operation(struct check *c, const struct wire_value *json)
 {
 	enum { NAME, KEY, ARGUMENT, ELEMENTS };
 	struct wire_value element[ELEMENTS];
 	size_t count = check_split_array(json->json, element, ELEMENTS);
-	const struct operation *operation = operations;
+	enum op_kind kind;
 
-	while (count && operation->name && !wire_is(&element[NAME], operation->name))
-		operation++;
-	if (count && !operation->name)
+	if (count && (!op_kind_of(&element[NAME], &kind) || op_rows[kind].operands == OPERANDS_SESSION))
 		return check_forbid_json(c, "use the operation", element[NAME].json);
 	if (count <= KEY || count > ELEMENTS)
 		return check_malformed(c, "'txn' has an operation with the wrong number of elements");
-	if (count == ELEMENTS && check_is_messages(c->line->src, element[KEY].json) && wire_is(&element[NAME], "w"))
+	if (count == ELEMENTS && check_is_messages(c->line->src, element[KEY].json) && kind == OP_WRITE)
 		return pass_publication(c, &element[ARGUMENT]);
 	buf_putc(c->out, '[');
 	pass_as_is(c, &element[NAME]);
 	buf_putc(c->out, ',');
-	if (!pass_key_for(c, operation->right, &element[KEY]))
+	if (!pass_key_for(c, op_rows[kind].effect == EFFECT_READS ? RIGHT_READ : RIGHT_WRITE, &element[KEY]))
 		return false;
 	if (count > ARGUMENT) {
+		pass_function *pass = op_rows[kind].operands == OPERANDS_KEY_LEASE ? pass_lease : pass_as_is;
+
 		buf_putc(c->out, ',');
-		if (!operation->pass_argument(c, &element[ARGUMENT]))
+		if (!pass(c, &element[ARGUMENT]))
 			return false;
 	}
 	buf_putc(c->out, ']');
@@ -66,11 +46,14 @@ static bool pass_operations(struct check *c, const struct wire_value *txn)
 
 /* --- Conditions on a whole request --- */
 
-static bool require_prefix(struct check *c, const char *action)
+static bool require_prefix(struct check *c, const struct request_row *row, const char *action)
 {
+	const struct request_field *field = request_row_field(row, ROLE_PREFIX);
 	struct wire_value prefix;
 
-	wire_line_body(WIRE_NAMES("prefix"), c->line, &prefix);
+	if (!field)
+		return true;
+	wire_fields((const char *const[]){ field->name.p, NULL }, c->line->body, &prefix);
 	return check_stem(c, c->right, &prefix, action);
 }
 
@@ -79,19 +62,11 @@ static bool require_listable(struct check *c)
 {
 	if (check_has_flag(c, WIRE_NAMES("deletes")))
 		c->right = RIGHT_WRITE;
-	if (require_prefix(c, c->right == RIGHT_WRITE ? "delete" : "list"))
+	if (require_prefix(c, &request_rows[REQUEST_list], c->right == RIGHT_WRITE ? "delete" : "list"))
 		return true;
 	if (c->verdict == CHECK_FORBIDDEN && check_has_flag(c, WIRE_NAMES("if_allowed")))
 		c->verdict = CHECK_EMPTY_LIST;
 	return false;
-}
-
-static bool require_watchable(struct check *c)
-{
-	struct wire_value key;
-
-	wire_line_body(WIRE_NAMES("key"), c->line, &key);
-	return key.kind != WIRE_ABSENT || require_prefix(c, "watch");
 }
 
 static bool require_writer(struct check *c)
@@ -105,112 +80,96 @@ static bool require_all_keys(struct check *c)
 	       check_forbid(c, "write", "all keys, which a command for a state machine needs");
 }
 
-/* Without `from` and `to`, a change only reads its register. */
-static bool choose_change_right(struct check *c)
+static bool has_field(const struct check *c, const struct wire_names *name)
 {
-	struct wire_value field[2];
+	struct wire_value field;
 
-	wire_line_body(WIRE_NAMES("from", "to"), c->line, field);
-	if (field[0].kind == WIRE_ABSENT && field[1].kind == WIRE_ABSENT)
-		c->right = RIGHT_READ;
-	return true;
+	wire_line_body(name, c->line, &field);
+	return field.kind != WIRE_ABSENT;
 }
 
-/* A lock's refusal names its key. */
-static bool require_lock_or_writer(struct check *c)
+/* Checks what the row demands besides the rights to the keys in its fields. */
+static bool require_row(struct check *c, const struct request_row *row)
 {
-	struct wire_value lock;
+	if (row->sender == SENDER_WRITER && !require_writer(c))
+		return false;
+	if (row->sender == SENDER_ALL_KEYS && !require_all_keys(c))
+		return false;
+	return require_prefix(c, row, row->type.p);
+}
 
-	wire_line_body(WIRE_NAMES("lock"), c->line, &lock);
-	return lock.kind != WIRE_ABSENT || require_writer(c);
+/* Sets the right that the request's keys need.  For four requests, the demands also depend on their fields. */
+static bool require_request(struct check *c, enum request_id id)
+{
+	c->right = request_row_writes(&request_rows[id]) ? RIGHT_WRITE : RIGHT_READ;
+	if (id == REQUEST_list)
+		return require_listable(c);
+	/* The check of that key suffices, and its refusal names the key. */
+	if ((id == REQUEST_watch && has_field(c, WIRE_NAMES("key"))) || (id == REQUEST_lease && has_field(c, WIRE_NAMES("lock"))))
+		return true;
+	/* Without these fields, a change only reads its register. */
+	if (id == REQUEST_change && !has_field(c, WIRE_NAMES("from")) && !has_field(c, WIRE_NAMES("to")))
+		c->right = RIGHT_READ;
+	return require_row(c, &request_rows[id]);
 }
 
 /* --- Requests --- */
 
-struct field {
+static pass_function *const pass_of_role[FIELD_ROLES] = {
+	[ROLE_PLAIN] = pass_as_is, [ROLE_KEY] = pass_key, [ROLE_KEYS] = pass_keys,
+	[ROLE_PREFIX] = pass_as_is,     /* require_prefix has checked it */
+	[ROLE_LEASE] = pass_lease, [ROLE_LEASES] = pass_leases, [ROLE_OPERATIONS] = pass_operations,
+	[ROLE_READ_KEYS] = pass_read_keys, [ROLE_PROBED_KEY] = pass_key_or_probe, [ROLE_WATCHED_KEY] = pass_watched_key,
+	[ROLE_WATCHED_VALUE] = pass_watched_value, [ROLE_CHANNEL_PREFIXES] = pass_prefixes,
+};
+
+static const struct {
 	struct wire_text name;
 	pass_function *pass;
+} common_fields[] = {
+	{ TEXT("type"), pass_as_is }, { TEXT("msg_id"), pass_as_is }, { TEXT("session"), pass_session }, { TEXT("seq"), pass_as_is },
+	{ TEXT("stamp"), pass_stamp }, { TEXT("stale"), pass_as_is }, { TEXT("needs"), pass_read_keys }, { TEXT("unprobed"), pass_as_is },
 };
 
-#define FIELD(name, pass) { TEXT(name), pass }
-#define PLAIN(name) { TEXT(name), pass_as_is }
-#define FIELDS(...) (const struct field[]){ __VA_ARGS__, { { 0 }, NULL } }
-
-static const struct field *const common_fields = FIELDS(
-	PLAIN("type"), PLAIN("msg_id"), FIELD("session", pass_session), PLAIN("seq"), FIELD("stamp", pass_stamp),
-	PLAIN("stale"), FIELD("needs", pass_read_keys), PLAIN("unprobed"));
-
-/* `sessions` is missing on purpose: it exports the replies of all sessions. */
-static const struct type {
-	struct wire_text name;
-	enum right right;
-	bool (*require)(struct check *);
-	const struct field *fields;
-} types[] = {
-	{ TEXT("write"), RIGHT_WRITE, NULL, FIELDS(FIELD("key", pass_key), PLAIN("value"), PLAIN("ttl")) },
-	{ TEXT("read"), RIGHT_READ, NULL, FIELDS(FIELD("key", pass_key_or_probe), PLAIN("index")) },
-	{ TEXT("txn"), RIGHT_WRITE, NULL,
-	  FIELDS(FIELD("txn", pass_operations), PLAIN("brief"), FIELD("writes", pass_keys), FIELD("lease", pass_lease),
-		 PLAIN("lease_id"), PLAIN("outline"), FIELD("reads", pass_read_keys), FIELD("prefixes", pass_prefixes)) },
-	{ TEXT("mget"), RIGHT_READ, NULL, FIELDS(FIELD("keys", pass_keys)) },
-	{ TEXT("cas"), RIGHT_WRITE, NULL,
-	  FIELDS(FIELD("key", pass_key_or_probe), PLAIN("from"), PLAIN("to"), PLAIN("create_if_not_exists"), PLAIN("ttl")) },
-	{ TEXT("delete"), RIGHT_WRITE, NULL, FIELDS(FIELD("key", pass_key)) },
-	{ TEXT("list"), RIGHT_READ, require_listable, FIELDS(PLAIN("prefix"), PLAIN("after"), PLAIN("limit"), PLAIN("outline")) },
-	{ TEXT("watch"), RIGHT_READ, require_watchable,
-	  FIELDS(PLAIN("prefix"), FIELD("key", pass_watched_key), FIELD("value", pass_watched_value), PLAIN("from"), PLAIN("for")) },
-	{ TEXT("unwatch"), RIGHT_READ, NULL, FIELDS(PLAIN("watch")) },
-	{ TEXT("lease"), RIGHT_WRITE, require_lock_or_writer,
-	  FIELDS(FIELD("lease", pass_lease), FIELD("lock", pass_key), PLAIN("ttl"), PLAIN("new"), PLAIN("lease_id")) },
-	{ TEXT("keep"), RIGHT_WRITE, require_writer,
-	  FIELDS(FIELD("lease", pass_lease), FIELD("leases", pass_leases), PLAIN("lease_id"), PLAIN("lease_ids")) },
-	{ TEXT("release"), RIGHT_WRITE, require_writer, FIELDS(FIELD("lease", pass_lease), PLAIN("lease_id")) },
-	{ TEXT("propose"), RIGHT_WRITE, NULL, FIELDS(FIELD("instance", pass_key), PLAIN("value")) },
-	{ TEXT("change"), RIGHT_WRITE, choose_change_right, FIELDS(FIELD("instance", pass_key), PLAIN("from"), PLAIN("to")) },
-	{ TEXT("apply"), RIGHT_WRITE, require_all_keys, FIELDS(PLAIN("command")) },
-	{ TEXT("status"), RIGHT_READ, NULL, FIELDS(PLAIN("pending")) },
-};
-
-static const struct type *find_type(struct wire_text name)
+/* Returns NULL for a field that is dropped. */
+static pass_function *find_pass(const struct request_row *row, struct wire_text name)
 {
-	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
-		if (wire_text_equal(types[i].name, name))
-			return &types[i];
+	for (const struct request_field *field = row->fields; field->name.len; field++)
+		if (wire_text_equal(field->name, name))
+			return pass_of_role[field->role];
+	for (size_t i = 0; i < sizeof(common_fields) / sizeof(*common_fields); i++)
+		if (wire_text_equal(common_fields[i].name, name))
+			return common_fields[i].pass;
 	return NULL;
 }
 
-static const struct field *find_field(const struct field *fields, struct wire_text name)
+static bool is_allowed_under_rights(enum request_sender sender)
 {
-	for (; fields->pass; fields++)
-		if (wire_text_equal(fields->name, name))
-			return fields;
-	return NULL;
+	return sender == SENDER_ANYONE || sender == SENDER_CLIENT || sender == SENDER_WRITER || sender == SENDER_ALL_KEYS;
 }
 
 /* Appends the field and a comma, or drops it.  Its name is still escaped. */
-static bool pass_field(struct check *c, const struct type *type, struct wire_text name, const struct wire_value *value)
+static bool pass_field(struct check *c, const struct request_row *row, struct wire_text name, const struct wire_value *value)
 {
 	struct wire_value quoted = { WIRE_STRING, { name.p - 1, name.len + 2 }, memchr(name.p, '\\', name.len) };
 	char decoded[WIRE_NAME_BYTES_MAX + 1];
-	const struct field *field;
+	pass_function *pass;
 
 	if (quoted.escaped && wire_string(&quoted, decoded, WIRE_NAME_BYTES_MAX))
 		name = wire_text_of(decoded);
-	field = find_field(type->fields, name);
-	if (!field)
-		field = find_field(common_fields, name);
-	if (!field)
+	pass = find_pass(row, name);
+	if (!pass)
 		return true;
 	buf_putc(c->out, '"');
 	buf_add(c->out, name.p, name.len);
 	buf_puts(c->out, "\":");
-	if (!field->pass(c, value))
+	if (!pass(c, value))
 		return false;
 	buf_putc(c->out, ',');
 	return true;
 }
 
-static void pass_fields(struct check *c, const struct type *type)
+static void pass_fields(struct check *c, const struct request_row *row)
 {
 	struct wire_value value;
 	struct wire_text name;
@@ -218,7 +177,7 @@ static void pass_fields(struct check *c, const struct type *type)
 
 	buf_putc(c->out, '{');
 	for (bool more = wire_walk_object(&walk, c->line->body); more && wire_walk_member(&walk, &name, &value); )
-		more = pass_field(c, type, name, &value);
+		more = pass_field(c, row, name, &value);
 	c->out->at[c->out->len - 1] = '}';      /* in place of the last comma */
 }
 
@@ -234,16 +193,15 @@ static bool leaves_state(const struct wire_line *line)
 enum check_verdict check_request(struct rights_holder *holder, const struct wire_line *line, struct buf *out, struct buf *why)
 {
 	struct check c = { .holder = holder, .line = line, .out = out, .why = why, .verdict = CHECK_ALLOWED };
-	const struct type *type = find_type(line->type);
+	enum request_id id = request_id_of(line->type);
 
-	if (!type) {
+	if (!is_allowed_under_rights(request_rows[id].sender)) {
 		check_forbid(&c, "send the request", "");
 		wire_put_string(why, line->type.p, line->type.len);
 		return c.verdict;
 	}
-	c.right = type->right;
-	if (!type->require || type->require(&c))
-		pass_fields(&c, type);
+	if (require_request(&c, id))
+		pass_fields(&c, &request_rows[id]);
 	if (c.verdict == CHECK_ALLOWED && !holder->grants.count[RIGHT_READ] && leaves_state(line))
 		check_forbid(&c, "read or write", "any key");
 	return c.verdict;

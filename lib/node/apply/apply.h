@@ -99,7 +99,7 @@ uint64_t apply_visible_index(const struct apply *, uint64_t index);
 /* --- Queries to the state machine: see machine.h --- */
 
 /* Classifies a request.  With the parsed `line` that it came in, which may be NULL, this may also fill in *places. */
-enum machine_class apply_classify(const struct apply *, struct wire_text type, struct wire_text body,
+struct kv_class apply_classify(const struct apply *, struct wire_text type, struct wire_text body,
 				  const struct wire_line *line, struct kv_places *places, const char **error);
 /* Runs a read on the applied state, and appends the fields of its reply. */
 void apply_read(const struct apply *, struct wire_text body, struct buf *fields);

@@ -3,7 +3,7 @@
 #include "lib/node/apply/state.h"
 #include "lib/node/keys/expiry.h"
 
-enum machine_class apply_classify(const struct apply *a, struct wire_text type, struct wire_text body,
+struct kv_class apply_classify(const struct apply *a, struct wire_text type, struct wire_text body,
 				  const struct wire_line *line, struct kv_places *places, const char **error)
 {
 	if (line && a->machine->classify_line)

@@ -47,7 +47,7 @@ static void parse_group(const struct kv *kv, struct batch *batch, struct parsed 
 			p->fault = parse_plain_write(kv, &p->request, &p->command.write);
 		else
 			p->fault = state_parse_request(kv, &p->request, p->command.body.p, p->command.body.len);
-		if (!p->fault && p->request.type <= REQUEST_DELETE)
+		if (!p->fault && p->request.key.p)
 			keys[key_count++].hash = p->request.hash;
 	}
 	if (key_count)

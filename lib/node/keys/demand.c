@@ -33,12 +33,11 @@ static uint64_t add_operations(const struct kv *kv, const struct op_list *ops, s
 
 	for (uint32_t i = 0; i < ops->count; i++) {
 		const struct op *op = &ops->at[i];
-		bool may_add = op_changes(op) && op->kind != OP_DELETE && op->kind != OP_TTL;
 
-		demand->operation_bytes += OPERATION_BYTES + (may_add ? NEW_ITEM_BYTES : 0);
+		demand->operation_bytes += OPERATION_BYTES + (op_grows(op) ? NEW_ITEM_BYTES : 0);
 		demand->timer_bytes += adds_timer(kv, op) ? NEW_TIMER_BYTES : 0;
 		reads += op->kind == OP_READ || op->kind == OP_GET;
-		has_condition |= op->kind >= OP_IS;
+		has_condition |= op_rows[op->kind].is_condition;
 	}
 	return later(reads, has_condition);
 }
@@ -53,10 +52,12 @@ struct kv_demand kv_demand(const struct kv *kv, struct wire_text body, uint64_t 
 	if (WIRE_TAKE(&start, "{\"type\":\"write\""))
 		return demand;
 	if (!request_read(&q, body.p, body.len)) {
-		if (q.type == REQUEST_TXN)
+		if (q.type == REQUEST_txn)
 			values = add_operations(kv, &q.ops, &demand);
-		else if (q.type == REQUEST_READ || q.type == REQUEST_LIST)
-			values = q.type == REQUEST_LIST ? q.limit : 1;
+		else if (q.type == REQUEST_list)
+			values = q.limit;
+		else
+			values = q.key.p && request_rows[q.type].reply == REPLY_LONG;
 	}
 	if (values)
 		demand.reply_bytes = earlier(values * (pool_object_bytes_max(&kv->records.pool) + unapplied_bytes + body.len),

@@ -78,7 +78,7 @@ void kv_drop_idle_replies_prepare(const struct kv *kv, uint64_t idle_index, stru
 	buf_printf(command, "{\"type\":\"drop_replies\",\"keep\":%ju}", (uintmax_t)keep);
 }
 
-void drop_replies_apply(struct kv *kv, uint64_t index, struct wire_text command, struct buf *answer)
+static void drop_replies_apply(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
 {
 	enum { KEEP, SESSIONS, DELETIONS, LARGEST, FIELDS };
 	struct wire_value field[FIELDS];
@@ -89,7 +89,7 @@ void drop_replies_apply(struct kv *kv, uint64_t index, struct wire_text command,
 		answer_error(answer, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
 		return;
 	}
-	wire_body(WIRE_NAMES("keep", "sessions", "deletions", "largest"), command, field);
+	wire_body(WIRE_NAMES("keep", "sessions", "deletions", "largest"), q->body, field);
 	starts_with_largest = kv->version >= KV_SHARES_VERSION && wire_true(&field[LARGEST]);
 	if (wire_u64(&field[KEEP], &keep)) {
 		if (starts_with_largest)
@@ -107,3 +107,5 @@ void drop_replies_apply(struct kv *kv, uint64_t index, struct wire_text command,
 		deletions_reset(&kv->deletions, index);
 	answer_constant(answer, "\"type\":\"drop_replies_ok\"");
 }
+
+const struct request_handler drop_replies_handler = { .apply = drop_replies_apply };

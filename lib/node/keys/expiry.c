@@ -75,13 +75,13 @@ static bool is_own(const struct expiry *e, const struct tick *tick)
 	return e->proposed.upto && !memcmp(&e->proposed, tick, sizeof(*tick));
 }
 
-void expiry_apply_tick(struct kv *kv, uint64_t index, struct wire_text command, struct buf *answer)
+static void apply_tick(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
 {
 	struct expiry *e = &kv->expiry;
 	struct tick tick;
 	uint64_t budget;
 
-	if (kv->version < 4 || !parse_tick(command, &tick)) {
+	if (kv->version < 4 || !parse_tick(q->body, &tick)) {
 		answer_error(answer, WIRE_MALFORMED, "the tick is invalid");
 		return;
 	}
@@ -97,6 +97,8 @@ void expiry_apply_tick(struct kv *kv, uint64_t index, struct wire_text command, 
 	delete_due_keys(kv, index, earlier(budget, BUDGET_MAX));
 	answer_constant(answer, "\"type\":\"tick_ok\"");
 }
+
+const struct request_handler tick_handler = { .apply = apply_tick };
 
 /* --- The node's own time --- */
 

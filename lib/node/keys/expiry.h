@@ -64,8 +64,6 @@ struct expiry {
 	uint64_t proposed_us;
 };
 
-/* Applies a tick at this index. */
-void expiry_apply_tick(struct kv *, uint64_t index, struct wire_text command, struct buf *answer);
 /*
  * Returns the time that the key has left, at least 1, or 0 if it has no timer.  The reply to an entry must be the same
  * on all nodes, so with `is_logged` the time since the last tick is not deducted.

@@ -1,5 +1,4 @@
 /* growth: how large a snapshot of the state is, and which requests can make it larger. */
-#include "lib/node/keys/op.h"
 #include "lib/node/keys/state.h"
 
 /* Typical bytes of a snapshot's line, apart from a key, a value, an index, a session's id and its replies. */
@@ -35,23 +34,13 @@ uint64_t kv_snapshot_bytes(const struct kv *kv)
 	       deletions_bytes(&kv->deletions, kv->applied) + growth_session_bytes(kv, kv->sessions.count) + growth_dropped_bytes(kv);
 }
 
-static bool txn_grows(const struct op_list *ops)
-{
-	for (uint32_t i = 0; i < ops->count; i++)
-		if (op_changes(&ops->at[i]) && ops->at[i].kind != OP_DELETE && ops->at[i].kind != OP_TTL)
-			return true;
-	return false;
-}
-
 bool kv_grows(const struct kv *kv, struct wire_text body)
 {
 	struct request q;
-	bool grows = request_read(&q, body.p, body.len) || q.type == REQUEST_WRITE || q.type == REQUEST_CAS;
+	bool grows = request_read(&q, body.p, body.len);
 
-	if (!grows && q.type == REQUEST_TXN)
-		grows = txn_grows(&q.ops);
-	else if (!grows && q.type == REQUEST_LEASE)
-		grows = !lease_find(kv, wire_text_of(q.lease));
+	if (!grows && request_rows[q.type].effect == EFFECT_WRITES)
+		grows = !request_handlers[q.type]->grows || request_handlers[q.type]->grows(kv, &q);
 	request_release(&q);
 	return grows;
 }

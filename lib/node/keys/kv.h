@@ -27,13 +27,13 @@
 #include "lib/base/json/plain_write.h"
 #include "lib/base/json/value.h"
 #include "lib/core/kit/knob.h"
+#include "lib/format/request_table.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 enum {
-	KV_VERSION = 6,                         /* the newest version of the store: see kv_version and cmd/kv/keys/contents.c */
 	KV_FOUNDING_VERSION = 5,                /* of a new cluster */
 	KV_SHARES_VERSION = 6,                  /* divides the limits on sessions and leases among the clients */
 	KV_SESSION_ID_BYTES_MAX = 64,
@@ -80,14 +80,14 @@ void kv_free(struct kv *);
 
 /* --- Requests before they are commands --- */
 
-enum kv_class {
-	KV_READ,                /* read, mget, list, sessions, and a txn that changes nothing, without a session: needs no log entry */
-	KV_WRITE,               /* goes through the log: write, cas, delete, txn, and whatever has a session */
-	KV_WRITE_2,             /* the same, of version 2: see kv_version */
-	KV_WRITE_4,             /* the same, of version 4 */
-	KV_WRITE_5,             /* the same, of version 5 */
-	KV_KEEP,                /* keep: for the leader, which answers by kv_keep */
-	KV_UNKNOWN,             /* none of the machine's types */
+struct kv_class {
+	enum kv_class_kind {
+		KV_READ,        /* changes nothing and has no session, so it needs no log entry */
+		KV_WRITE,       /* goes through the log */
+		KV_KEEP,        /* keep: for the leader, which answers by kv_keep */
+		KV_UNKNOWN,     /* none of the machine's types */
+	} kind;
+	uint8_t version;        /* of the store, that a KV_WRITE or KV_KEEP needs: see kv_version */
 };
 
 /*
@@ -95,7 +95,7 @@ enum kv_class {
  * enter the log: error is NULL, or a clause for error 12 (a missing key, a txn of the wrong shape, a
  * seq without a session, ...).
  */
-enum kv_class kv_classify(const char *type, size_t type_len, const char *body, size_t len, const char **error);
+struct kv_class kv_classify(const char *type, size_t type_len, const char *body, size_t len, const char **error);
 
 /*
  * Where a write without a session has its key, its value and the keys that it needs, in bytes of its body.  key_len 0: it is none, or they are
@@ -105,10 +105,10 @@ struct kv_places { uint32_t key, key_len, value, value_len, needs, needs_len; };
 
 /* The same of a line whose scan has told its members: nothing of the body is looked at again. */
 struct wire_line;
-enum kv_class kv_classify_line(const struct wire_line *, struct kv_places *, const char **error);
+struct kv_class kv_classify_line(const struct wire_line *, struct kv_places *, const char **error);
 
-/* Returns the name of a feature for which this KV_WRITE_4 or KV_WRITE_5 needs its version, or NULL for any other request. */
-const char *kv_feature_of_version_4(struct wire_text body);
+/* Returns the name of what needs the version of this request, such as `lease`, or `add` in a txn. */
+struct wire_text kv_newest_feature(struct wire_text body);
 
 /* Can this write make the state larger, apart from its session?  Deletes, reads and renewals cannot. */
 bool kv_grows(const struct kv *, struct wire_text body);

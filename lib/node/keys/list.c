@@ -6,6 +6,26 @@
 #include "lib/node/keys/state.h"
 #include "lib/format/redis_value.h"
 
+const char *list_parse(struct request *q, const struct request_source *source)
+{
+	enum { PREFIX, AFTER, LIMIT, FIELDS };
+	struct wire_value field[FIELDS];
+
+	request_find_fields(source, WIRE_NAMES("prefix", "after", "limit"), field);
+	/* A request with a session is logged, and older nodes know only strings. */
+	if (!canon_stem(&field[PREFIX], &q->prefix, &q->scratch[0]) || (q->seq && field[PREFIX].kind == WIRE_OTHER))
+		return "'prefix' must be a string";
+	q->after = (struct wire_text){ 0 };
+	if (field[AFTER].kind != WIRE_ABSENT)
+		q->after = canon(field[AFTER].json, &q->scratch[1]);
+	q->limit = KV_LIST_LIMIT;
+	if (field[LIMIT].kind != WIRE_ABSENT && (!wire_u64(&field[LIMIT], &q->limit) || !q->limit))
+		return "'limit' must be a positive integer of at most 2^53";
+	if (q->limit > KV_LIST_LIMIT_MAX)
+		q->limit = KV_LIST_LIMIT_MAX;
+	return NULL;
+}
+
 /* To the first key that is to be listed, if there is one. */
 static void seek(struct tree_walk *walk, const struct kv *kv, const struct request *q)
 {
@@ -27,7 +47,7 @@ static bool wants_outlines(const struct request *q)
 	return !q->seq && wire_true(&outline);
 }
 
-void list_answer(const struct kv *kv, const struct request *q, struct buf *answer)
+static void list_answer(const struct kv *kv, const struct request *q, struct buf *answer)
 {
 	size_t start = answer->len, listed = 0, scanned = 0;
 	bool outlines = wants_outlines(q);
@@ -56,3 +76,5 @@ void list_answer(const struct kv *kv, const struct request *q, struct buf *answe
 	}
 	answer_constant(answer, "],\"more\":false");
 }
+
+const struct request_handler list_handler = { .parse = list_parse, .read = list_answer };

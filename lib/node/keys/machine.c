@@ -11,21 +11,16 @@ struct kv_state {
 	uint64_t seed;
 };
 
-static const enum machine_class class[] = {
-	[KV_READ] = MACHINE_READ, [KV_WRITE] = MACHINE_WRITE, [KV_WRITE_2] = MACHINE_WRITE_2, [KV_KEEP] = MACHINE_KEEP,
-	[KV_WRITE_4] = MACHINE_WRITE_4, [KV_WRITE_5] = MACHINE_WRITE_5, [KV_UNKNOWN] = MACHINE_UNKNOWN,
-};
-
-static enum machine_class classify(void *m, struct wire_text type, struct wire_text body, const char **error)
+static struct kv_class classify(void *m, struct wire_text type, struct wire_text body, const char **error)
 {
 	(void)m;
-	return class[kv_classify(type.p, type.len, body.p, body.len, error)];
+	return kv_classify(type.p, type.len, body.p, body.len, error);
 }
 
-static enum machine_class classify_line(void *m, const struct wire_line *line, struct kv_places *places, const char **error)
+static struct kv_class classify_line(void *m, const struct wire_line *line, struct kv_places *places, const char **error)
 {
 	(void)m;
-	return class[kv_classify_line(line, places, error)];
+	return kv_classify_line(line, places, error);
 }
 
 static bool apply(void *m, uint64_t index, struct wire_text command, struct buf *answer)
@@ -113,31 +108,6 @@ static uint32_t version(void *m)
 	return kv_version(s->kv);
 }
 
-static struct wire_text inside(const struct wire_value *string)
-{
-	return (struct wire_text){ string->json.p + 1, string->json.len - 2 };
-}
-
-static struct wire_text newest(struct wire_text body)
-{
-	static const char *const fields[] = { "type", "txn", "needs", NULL };
-	struct wire_value field[3], op, name;
-	struct wire_walk all, one;
-	const char *feature = kv_feature_of_version_4(body);
-
-	if (feature)
-		return wire_text_of(feature);
-	wire_fields(fields, body, field);
-	if (field[1].kind == WIRE_OTHER && wire_walk_init(&all, field[1].json))
-		while (wire_walk_next(&all, &op))
-			if (wire_walk_init(&one, op.json) && wire_walk_next(&one, &name) && name.kind == WIRE_STRING &&
-			    !wire_is(&name, "r") && !wire_is(&name, "w") && !wire_is(&name, "append"))
-				return inside(&name);
-	if (field[2].kind != WIRE_ABSENT)
-		return (struct wire_text){ fields[2], strlen(fields[2]) };
-	return inside(&field[0]);
-}
-
 static void status(void *m, json_t *o)
 {
 	struct kv_state *s = m;
@@ -173,6 +143,6 @@ const struct machine kv_machine = {
 	.classify = classify, .classify_line = classify_line, .apply = apply, .expect = expect, .read = read_now, .ready = ready,
 	.snapshot_begin = snapshot_begin, .snapshot_next = snapshot_next, .snapshot_abandon = snapshot_abandon,
 	.reset = reset, .load = load, .loaded = loaded,
-	.store = store, .version = version, .newest = newest,
+	.store = store, .version = version, .newest = kv_newest_feature,
 	.status = status, .close = close_kv,
 };

@@ -3,7 +3,7 @@
  *
  *     {"type":"mget","keys":["a","b","c"]}  ->  "type":"mget_ok","values":[[1],[],[null]]
  *
- * The request is never logged, so it needs no version of the store, and its keys are checked as they are read.
+ * The request is never logged, so its keys are checked as they are read.
  */
 #include "lib/node/keys/state.h"
 
@@ -84,7 +84,21 @@ static void answer_all(struct mget *m, struct buf *answer)
 	buf_putc(answer, ']');
 }
 
-void mget_answer(const struct kv *kv, const struct request *q, struct buf *answer)
+/* A session would put the request into the log, where older nodes do not know it. */
+static const char *parse_mget(struct request *q, const struct request_source *source)
+{
+	struct wire_value keys;
+
+	if (q->seq)
+		return "an 'mget' request cannot be sent in a session";
+	request_find_fields(source, WIRE_NAMES("keys"), &keys);
+	if (keys.kind == WIRE_ABSENT)
+		return "'keys' is missing";
+	q->keys = keys.json;
+	return *keys.json.p == '[' ? NULL : "'keys' must be an array";
+}
+
+static void mget_answer(const struct kv *kv, const struct request *q, struct buf *answer)
 {
 	struct mget m = { .records = &kv->records };
 
@@ -93,3 +107,5 @@ void mget_answer(const struct kv *kv, const struct request *q, struct buf *answe
 	for (size_t i = 0; i < RECORDS_PREFETCH_KEYS; i++)
 		buf_release(&m.scratch[i]);
 }
+
+const struct request_handler mget_handler = { .parse = parse_mget, .read = mget_answer };

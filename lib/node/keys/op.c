@@ -9,40 +9,10 @@
 #include <assert.h>
 #include <string.h>
 
-enum { ELEMENTS_MAX = 4, KIND_BYTES_MAX = 9, SPARE_OPS_MAX = 4096 };
+enum { ELEMENTS_MAX = 4, SPARE_OPS_MAX = 4096 };
 
 /* The memory of a released list.  Without it, malloc would map and clear new pages for each long transaction. */
 static struct op_list spare;
-
-static const struct wire_text kinds[] = {
-	[OP_READ] = { "r", 1 }, [OP_WRITE] = { "w", 1 }, [OP_APPEND] = { "append", 6 },
-	[OP_DELETE] = { "d", 1 }, [OP_ADD] = { "add", 3 }, [OP_BIND] = { "bind", 4 },
-	[OP_SESSION] = { "session", 7 }, [OP_TTL] = { "ttl", 3 }, [OP_GET] = { "get", 3 },
-	[OP_IS] = { "is", 2 }, [OP_MISSING] = { "missing", 7 }, [OP_UNCHANGED] = { "unchanged", 9 },
-	[OP_ABSENT] = { "absent", 6 },
-};
-
-const char *op_feature_of_version_4(const struct op *op)
-{
-	return op->kind == OP_TTL || op->kind == OP_GET || op->kind == OP_ABSENT ? kinds[op->kind].p : NULL;
-}
-
-static bool kind_of(const struct wire_value *name, enum op_kind *kind)
-{
-	struct wire_text text = { .p = name->json.p + 1, .len = name->json.len - 2 };
-	char decoded[KIND_BYTES_MAX + 1];
-
-	if (name->kind != WIRE_STRING || (name->escaped && !wire_string(name, decoded, KIND_BYTES_MAX)))
-		return false;
-	if (name->escaped)
-		text = (struct wire_text){ .p = decoded, .len = strlen(decoded) };
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		if (text.len == kinds[i].len && *text.p == *kinds[i].p && (text.len == 1 || wire_text_equal(text, kinds[i]))) {
-			*kind = (enum op_kind)i;
-			return true;
-		}
-	return false;
-}
 
 static const char *parse_ttl(struct op *op, const struct wire_value *value)
 {
@@ -98,12 +68,12 @@ static const char *take_session(struct op *op, const struct wire_value *element)
 
 static bool takes_only_key(enum op_kind kind)
 {
-	return kind == OP_DELETE || kind == OP_GET || kind == OP_MISSING;
+	return op_rows[kind].operands == OPERANDS_KEY;
 }
 
 static const char *take(struct op *op, const struct wire_value *element, size_t elements)
 {
-	bool known = elements && kind_of(&element[0], &op->kind);
+	bool known = elements && op_kind_of(&element[0], &op->kind);
 
 	op->value = (struct wire_text){ 0 };
 	if (known && takes_only_key(op->kind)) {

@@ -2,13 +2,7 @@
 #ifndef KEYS_OP_H
 #define KEYS_OP_H
 
-#include "lib/base/json/wire.h"
-
-enum op_kind {
-	OP_READ, OP_WRITE, OP_APPEND,           /* release 0.1.0 knows only these */
-	OP_DELETE, OP_ADD, OP_BIND, OP_SESSION, OP_TTL, OP_GET,
-	OP_IS, OP_MISSING, OP_UNCHANGED, OP_ABSENT,     /* conditions */
-};
+#include "lib/format/operation_table.h"
 
 /* The number of a `ttl` with null, and with "keep". */
 enum { TTL_NONE = 0, TTL_KEEP = -1 };
@@ -23,11 +17,13 @@ struct op {
 
 static inline bool op_changes(const struct op *op)
 {
-	return op->kind != OP_READ && op->kind < OP_GET;
+	return op_rows[op->kind].effect != EFFECT_READS;
 }
 
-/* Returns the name of an operation that version 4 has added, or NULL. */
-const char *op_feature_of_version_4(const struct op *);
+static inline bool op_grows(const struct op *op)
+{
+	return op_rows[op->kind].effect == EFFECT_WRITES;
+}
 
 /* The texts are slices of the request.  All zero is an empty list. */
 struct op_list {

@@ -1,41 +1,56 @@
 /* request_txn: see request_txn.h */
 #include "lib/node/keys/request_txn.h"
-#include "lib/node/keys/session.h"
+#include "lib/node/keys/state.h"
 
 static void classify(struct request *q)
 {
 	q->reads_only = true;
 	for (uint32_t i = 0; i < q->ops.count; i++) {
 		const struct op *op = &q->ops.at[i];
+		const struct op_row *row = &op_rows[op->kind];
 
 		q->reads_only &= !op_changes(op);
-		q->second |= op->kind > OP_APPEND;
-		if (!q->fourth && op->kind >= OP_TTL)
-			q->fourth = op_feature_of_version_4(op);
-		if (op->kind == OP_TTL)
-			q->has_long_ttl |= op->number > (int64_t)KV_TTL_MS_4_MAX;
+		request_needs_version(q, row->version, row->name.p);
+		if (op->kind == OP_TTL && op->number > (int64_t)KV_TTL_MS_4_MAX)
+			request_needs_version(q, 5, WIRE_LONG_TTL);
 		if (op->kind == OP_APPEND)
 			q->appends_deep |= request_is_too_deep_to_append(op->value);
 	}
-	q->second &= !q->reads_only || q->seq;
-	if (!q->fourth && q->ops.count > KV_TXN_OPS_3_MAX)
-		q->fourth = "txn of more than 1000 operations";
-	if (!q->fourth && q->brief)
-		q->fourth = "brief";
+	q->second = q->version >= 2 && (!q->reads_only || q->seq);
+	if (q->ops.count > KV_TXN_OPS_3_MAX)
+		request_needs_version(q, 4, "txn of more than 1000 operations");
+	if (q->brief)
+		request_needs_version(q, 4, "brief");
 }
 
-const char *request_txn_take(struct request *q, const struct wire_value *txn, const struct wire_value *brief)
+static const char *parse_txn(struct request *q, const struct request_source *source)
 {
+	enum { TXN, BRIEF, LEASE, LEASE_ID, FIELDS };
+	struct wire_value field[FIELDS];
 	const char *fault;
 
-	if (txn->kind == WIRE_ABSENT)
+	request_find_fields(source, WIRE_NAMES("txn", "brief", "lease", "lease_id"), field);
+	if (field[TXN].kind == WIRE_ABSENT)
 		return "'txn' is missing";
-	fault = op_list_parse(&q->ops, &(struct wire_walk){ txn->json.p, txn->json.p + txn->json.len });
-	q->brief = wire_true(brief);
+	fault = op_list_parse(&q->ops, &(struct wire_walk){ field[TXN].json.p, field[TXN].json.p + field[TXN].json.len });
+	q->brief = wire_true(&field[BRIEF]);
+	q->lease_name = field[LEASE];
+	q->lease_id = field[LEASE_ID];
 	if (!fault)
 		classify(q);
 	return fault;
 }
+
+static bool txn_grows(const struct kv *kv, const struct request *q)
+{
+	(void)kv;
+	for (uint32_t i = 0; i < q->ops.count; i++)
+		if (op_grows(&q->ops.at[i]))
+			return true;
+	return false;
+}
+
+const struct request_handler txn_handler = { .parse = parse_txn, .apply = txn_apply, .read = txn_answer, .grows = txn_grows };
 
 /* Takes the field if it is next.  `start` is its text up to the value.  Returns false if white space follows that text. */
 static inline bool take_optional(struct wire_walk *w, const char *start, struct wire_value *value)
@@ -51,7 +66,7 @@ bool request_txn_read(struct request *q, struct wire_text body)
 
 	if (!WIRE_TAKE(&w, "{\"type\":\"txn\""))
 		return false;
-	*q = (struct request){ .type = REQUEST_TXN, .body = body, .is_single_pass = true };
+	*q = (struct request){ .type = REQUEST_txn, .body = body, .version = request_rows[REQUEST_txn].version, .is_single_pass = true };
 	if (!take_optional(&w, ",\"msg_id\":", &ignored) || !take_optional(&w, ",\"session\":", &session) ||
 	    !take_optional(&w, ",\"seq\":", &seq) || !take_optional(&w, ",\"stamp\":", &q->stamp) ||
 	    session_of(&session, &seq, q->session, &q->seq) || !WIRE_TAKE(&w, ",\"txn\":"))

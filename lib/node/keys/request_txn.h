@@ -1,11 +1,8 @@
-/* request_txn: the part of request.c that parses a transaction, and finds the version of the store that it needs. */
+/* request_txn: parses a transaction, finds the version of the store that it needs, and defines its handler. */
 #ifndef KEYS_REQUEST_TXN_H
 #define KEYS_REQUEST_TXN_H
 
 #include "lib/node/keys/request.h"
-
-/* Parses the fields `txn` and `brief` of a request whose session is known.  Returns NULL, or the text for error 12. */
-const char *request_txn_take(struct request *, const struct wire_value *txn, const struct wire_value *brief);
 
 /*
  * The fast path of request_read, which scans the operations only once.  It takes a valid body of this form, in which

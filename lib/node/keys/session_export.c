@@ -55,7 +55,22 @@ static size_t choose(const struct sessions *sessions, const char *after, const s
 	return count;
 }
 
-void sessions_answer(const struct kv *kv, const struct request *q, struct buf *answer)
+/* No request of a session: nobody can need its first answer again, and it would be told in the next one. */
+static const char *parse_sessions(struct request *q, const struct request_source *source)
+{
+	const char *fault = list_parse(q, source);
+	struct wire_value after;
+
+	if (q->seq)
+		return "a 'sessions' request cannot be sent in a session";
+	*q->session = '\0';
+	request_find_fields(source, WIRE_NAMES("after"), &after);
+	if (!fault && after.kind != WIRE_ABSENT && !wire_string(&after, q->session, KV_SESSION_ID_BYTES_MAX))
+		return "'after' must be a session name of at most 64 bytes";
+	return fault;
+}
+
+static void sessions_answer(const struct kv *kv, const struct request *q, struct buf *answer)
 {
 	const struct session **chosen = must_malloc(KV_SESSIONS_TOLD_MAX * sizeof(*chosen));
 	uint64_t forgotten;
@@ -82,3 +97,5 @@ void sessions_answer(const struct kv *kv, const struct request *q, struct buf *a
 	buf_puts(answer, listed < count ? "],\"more\":true" : "],\"more\":false");
 	free(chosen);
 }
+
+const struct request_handler sessions_handler = { .parse = parse_sessions, .read = sessions_answer };

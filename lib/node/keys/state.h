@@ -62,7 +62,7 @@ void state_apply(struct kv *, uint64_t index, const struct request *, const char
 /* The result of state_parse_request for a write that has only this canonical key and this value. */
 static inline void state_prepare_write(const struct kv *kv, struct request *q, struct wire_text key, struct wire_text value)
 {
-	q->type = REQUEST_WRITE;
+	q->type = REQUEST_write;
 	q->seq = q->ttl_ms = 0;
 	q->second = false;
 	q->needs = (struct wire_text){ 0 };
@@ -87,11 +87,9 @@ bool version_load(struct kv *, struct wire_text line, uint64_t *newest);
 uint64_t growth_session_bytes(const struct kv *, uint64_t count);
 uint64_t growth_dropped_bytes(const struct kv *);
 
-/* The machine's answers, one function a type; `index` is that of the command. */
-void list_answer(const struct kv *, const struct request *, struct buf *answer);
-void mget_answer(const struct kv *, const struct request *, struct buf *answer);
-void sessions_answer(const struct kv *, const struct request *, struct buf *answer);
-void drop_replies_apply(struct kv *, uint64_t index, struct wire_text command, struct buf *answer);
+/* Parses `prefix`, `after` and `limit`. */
+const char *list_parse(struct request *, const struct request_source *);
+
 /* All or nothing; the kv is not changed where all operations read. */
 void txn_apply(struct kv *, uint64_t index, const struct request *, struct buf *answer);
 void txn_answer(const struct kv *, const struct request *, struct buf *answer);

@@ -290,7 +290,7 @@ static bool op_run(struct txn *txn, uint32_t at, const struct op *op, const stru
 	if (is_too_long(txn, op, e))
 		return refuse(txn, KV_LIMIT_TEXT(txn->kv, "the answer would be too long",
 						 "the limits are 4 MiB of values, and 4 or 12 MiB in all, depending on the operations"));
-	if (op->kind >= OP_IS && !txn_check(txn, at, op, e))
+	if (op_rows[op->kind].is_condition && !txn_check(txn, at, op, e))
 		return false;
 	if (op_changes(op) && e->record && e->record->lock)
 		return refuse_lock(txn, op);
@@ -330,7 +330,7 @@ static bool txn_run(struct txn *txn, const struct request *q)
 		return false;
 	txn->second = q->second;
 	/* An entry before the mark comes from a leader that ignored `brief`. */
-	txn->fourth = q->fourth && (txn->kv->version >= 4 || !txn->is_logged);
+	txn->fourth = q->version >= 4 && (txn->kv->version >= 4 || !txn->is_logged);
 	txn->is_brief = txn->fourth && q->brief;
 	txn->ops = q->ops.count;
 	txn->session = q->seq ? q->session : NULL;

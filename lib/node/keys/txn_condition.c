@@ -3,7 +3,7 @@
 
 static bool is_from_future(const struct txn *txn, const struct op *op)
 {
-	return op->kind >= OP_UNCHANGED && txn->kv->version >= 3 && (uint64_t)op->number > txn->known;
+	return op_rows[op->kind].operands == OPERANDS_KEY_INDEX && txn->kv->version >= 3 && (uint64_t)op->number > txn->known;
 }
 
 /* The last index at which a missing key may have been deleted.  Deletions are not recorded before version 4. */

@@ -146,16 +146,8 @@ static bool refuse_if_too_large(struct requests *r, const struct origin *from, s
 	return true;
 }
 
-/* Returns the version that writes of this class need, or 0 if its mark is applied. */
-static uint8_t lacking_version(const struct requests *r, enum machine_class class)
-{
-	static const uint8_t versions[] = { [MACHINE_WRITE_2] = 2, [MACHINE_WRITE_4] = 4, [MACHINE_WRITE_5] = 5 };
-
-	return class == MACHINE_WRITE || cluster_has_version(r->apply, versions[class]) ? 0 : versions[class];
-}
-
 /* Returns true if the write may join this turn's proposal.  Otherwise it has been refused, forwarded or queued. */
-static bool admit_write(struct requests *r, const struct origin *from, enum machine_class class, struct wire_text body)
+static bool admit_write(struct requests *r, const struct origin *from, uint8_t version, struct wire_text body)
 {
 	struct origin write = *from;
 
@@ -163,9 +155,9 @@ static bool admit_write(struct requests *r, const struct origin *from, enum mach
 	if (duplicate_attach(r, from, body))
 		return false;
 	/* Release 0.1.0 rejects a line of this length, unless it runs with a greater --line-max. */
-	if (class == MACHINE_WRITE && body.len > NODE_LINE_LEAST_BYTES && r->env->options->line_max == NODE_LINE_BYTES)
-		class = MACHINE_WRITE_2;
-	write.version = lacking_version(r, class);
+	if (version == 1 && body.len > NODE_LINE_LEAST_BYTES && r->env->options->line_max == NODE_LINE_BYTES)
+		version = 2;
+	write.version = version == 1 || cluster_has_version(r->apply, version) ? 0 : version;
 	if (!accepts_writes(r) || unrouted_has_write_of(r, from) || write.version || upgrade_wait_has_write_of(r, from)) {
 		defer_write(r, &write, body);
 		return false;
@@ -209,26 +201,26 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 {
 	const char *error = NULL;
 	struct kv_places places = { 0 };
-	enum machine_class class = apply_classify(r->apply, type, body, line, &places, &error);
+	struct kv_class class = apply_classify(r->apply, type, body, line, &places, &error);
 
-	if (class == MACHINE_UNKNOWN)
+	if (class.kind == KV_UNKNOWN)
 		dispatch_to_class(r, from, type, body);
 	else if (error)
 		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, error);
 	else if (wait_refuse_if_full(r, from, body) || refuse_if_too_large(r, from, body))
 		return;
-	else if (class == MACHINE_READ)
+	else if (class.kind == KV_READ)
 		dispatch_read(r, from, body);
-	else if (class == MACHINE_KEEP)
+	else if (class.kind == KV_KEEP)
 		dispatch_keep(r, from, body);
-	else if (admit_write(r, from, class, body))
+	else if (admit_write(r, from, class.version, body))
 		write_add(r, from, type, body, &places);
 }
 
 void requests_receive_plain_write(struct requests *r, const struct origin *from, struct wire_text body,
 				  const struct plain_write *write)
 {
-	if (!wait_refuse_if_full(r, from, body) && admit_write(r, from, MACHINE_WRITE, body))
+	if (!wait_refuse_if_full(r, from, body) && admit_write(r, from, 1, body))
 		write_add_plain(r, from, body, write);
 }
 

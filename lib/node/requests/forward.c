@@ -306,10 +306,10 @@ static bool is_safe_to_repeat(const struct requests *r, struct wire_text body)
 
 	wire_body(WIRE_NAMES("session", "type"), body, field);
 	if (wire_string(&field[1], type, WIRE_NAME_BYTES_MAX) &&
-	    apply_classify(r->apply, wire_text_of(type), body, NULL, NULL, &error) == MACHINE_READ)
+	    apply_classify(r->apply, wire_text_of(type), body, NULL, NULL, &error).kind == KV_READ)
 		return true;
 	/* These ignore a session. */
-	if (wire_is(&field[1], "join") || wire_is(&field[1], "leave") || wire_is(&field[1], "transfer"))
+	if (request_rows[request_id_of_value(&field[1])].sender == SENDER_ADMIN)
 		return false;
 	return field[0].kind != WIRE_ABSENT || (apply_keys(r->apply) && wire_is(&field[1], "keep"));
 }

@@ -14,8 +14,7 @@ enum { COMMAND_BYTES_MAX = 4096, KEEP_BYTES = 1 << 18 };
 /* A turn is bounded by the bytes of its replies, but cannot end within a batch.  Reads and transactions may return large values. */
 static bool has_short_reply(struct wire_text type)
 {
-	return wire_text_is(type, "write") || wire_text_is(type, "cas") || wire_text_is(type, "delete") ||
-	       wire_text_is(type, "lease") || wire_text_is(type, "release");
+	return request_rows[request_id_of(type)].reply == REPLY_SHORT;
 }
 
 void proposal_add(struct proposal *p, struct wire_text type, struct wire_text body, const struct plain_write *write)

@@ -96,13 +96,13 @@ bool upgrade_wait_explain_refusal(struct requests *r, const struct origin *from,
 	const size_t len = sizeof(error) - 1;
 	const char *fault;
 	struct wire_value type;
-	enum machine_class class;
+	struct kv_class class;
 
 	if (reply.len < len + 2 || memcmp(reply.p, error, len) != 0 || (reply.p[len] != '0' && reply.p[len] != '2'))
 		return false;
 	wire_body(WIRE_NAMES("type"), request, &type);
 	class = apply_classify(r->apply, (struct wire_text){ type.json.p + 1, type.json.len - 2 }, request, NULL, NULL, &fault);
-	if (class != MACHINE_WRITE_2 && class != MACHINE_WRITE_4 && class != MACHINE_WRITE_5 && class != MACHINE_KEEP)
+	if (class.version < 2)
 		return false;
 	refuse(r, from, request, r->view->leader, true);
 	return true;

@@ -155,14 +155,12 @@ static void skip(struct job *job, uint64_t index)
 	job->skipped[job->skipped_count++] = index;
 }
 
+/* True for a client's request to the store, and for a batch of them.  A read with a session is logged too. */
 static bool is_store_command(const struct wire_value *type)
 {
-	static const char *const types[] = { "write", "cas", "delete", "txn", "batch", "lease", "lock" };
+	const struct request_row *row = &request_rows[request_id_of_value(type)];
 
-	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
-		if (wire_is(type, types[i]))
-			return true;
-	return false;
+	return (row->is_of_store && row->sender != SENDER_LEADER) || wire_is(type, "batch");
 }
 
 bool salvage_is_from_client(struct wire_text command)

@@ -44,7 +44,7 @@ static inline bool check_template(struct wire_text text)
 	CHECK(wire_text_equal(fast.dest, general.dest));
 	CHECK(wire_text_equal(fast.body, general.body));
 	CHECK(is_same_field(fast.msg_id, general.msg_id));
-	CHECK(kv_classify(general.type.p, general.type.len, general.body.p, general.body.len, &error) == KV_WRITE);
+	CHECK(kv_classify(general.type.p, general.type.len, general.body.p, general.body.len, &error).kind == KV_WRITE);
 	CHECK(!error);
 	check_fields(general.body, &fast.write);
 	return true;
@@ -61,7 +61,7 @@ static inline void check_same_item(const struct forward_item *fast, const struct
 	CHECK(!fast->has_client || fast->client_id == general->client_id);
 	if (!fast->is_plain_write)
 		return;
-	CHECK(kv_classify("write", strlen("write"), fast->body.p, fast->body.len, &error) == KV_WRITE);
+	CHECK(kv_classify("write", strlen("write"), fast->body.p, fast->body.len, &error).kind == KV_WRITE);
 	CHECK(!error);
 	check_fields(general->body, &fast->write);
 }

@@ -26,7 +26,7 @@ static void a_request_is_an_apply_with_a_command(void **state)
 		struct wire_text body = { cases[i].body, strlen(cases[i].body) };
 
 		error = "unset";
-		assert_int_equal(external_machine.classify(r.m, (struct wire_text){ "apply", 5 }, body, &error), MACHINE_WRITE);
+		assert_int_equal(external_machine.classify(r.m, (struct wire_text){ "apply", 5 }, body, &error).kind, KV_WRITE);
 		if (cases[i].error)
 			assert_string_equal(error, cases[i].error);
 		else
@@ -36,7 +36,7 @@ static void a_request_is_an_apply_with_a_command(void **state)
 		static const char *const others[] = { "write", "appl", "applyy" };
 		struct wire_text type = { others[i], strlen(others[i]) };
 
-		assert_int_equal(external_machine.classify(r.m, type, (struct wire_text){ "{}", 2 }, &error), MACHINE_UNKNOWN);
+		assert_int_equal(external_machine.classify(r.m, type, (struct wire_text){ "{}", 2 }, &error).kind, KV_UNKNOWN);
 	}
 	rig_close(&r);
 }

@@ -14,46 +14,50 @@ static void a_request_is_told_by_its_type(void **state)
 {
 	static const struct {
 		const char *type, *body;
-		enum kv_class class;
+		struct kv_class class;
 	} cases[] = {
-		{ "read", "{\"type\":\"read\",\"key\":1}", KV_READ },
-		{ "list", "{\"type\":\"list\",\"prefix\":\"\"}", KV_READ },
-		{ "list", "{\"type\":\"list\"}", KV_READ },
-		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"r\",1,null],[\"r\",2,null]]}", KV_READ },
-		{ "txn", "{\"type\":\"txn\",\"txn\":[]}", KV_READ },
-		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"r\",1,null],[\"w\",2,3]]}", KV_WRITE },
-		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"is\",1,2],[\"missing\",2],[\"unchanged\",3,4]]}", KV_READ },
-		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"is\",1,2],[\"w\",2,3]]}", KV_WRITE_2 },
-		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"d\",1]]}", KV_WRITE_2 },
-		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"missing\",1]],\"session\":\"s\",\"seq\":1}", KV_WRITE_2 },
-		{ "read", "{\"type\":\"read\",\"key\":1,\"index\":true}", KV_READ },
-		{ "read", "{\"type\":\"read\",\"key\":1,\"index\":true,\"session\":\"s\",\"seq\":1}", KV_WRITE },
-		{ "write", "{\"type\":\"write\",\"key\":1,\"value\":null}", KV_WRITE },
-		{ "cas", "{\"type\":\"cas\",\"key\":1,\"from\":1,\"to\":2}", KV_WRITE },
-		{ "delete", "{\"type\":\"delete\",\"key\":1}", KV_WRITE },
-		{ "read", "{\"type\":\"read\",\"key\":1,\"session\":\"s\",\"seq\":1}", KV_WRITE },
-		{ "write", "{\"\\u0074ype\":\"wr\\u0069te\",\"k\\u0065y\":1,\"value\":1}", KV_WRITE },
-		{ "write", "{\"type\":\"write\",\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":9,\"needs\":[]}", KV_WRITE_2 },
-		{ "read", "{\"type\":\"read\",\"key\":1,\"needs\":[2]}", KV_READ },
-		{ "sessions", "{\"type\":\"sessions\"}", KV_READ },
-		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"session\",\"s\",1,[null]]]}", KV_WRITE_2 },
-		{ "lease", "{\"type\":\"lease\",\"lease\":\"a\",\"ttl\":100}", KV_WRITE_2 },
-		{ "release", "{\"type\":\"release\",\"lease\":\"a\"}", KV_WRITE_2 },
-		{ "keep", "{\"type\":\"keep\",\"lease\":\"a\"}", KV_KEEP },
-		{ "expire", "{\"type\":\"expire\",\"lease\":\"a\",\"index\":1,\"since\":0}", KV_UNKNOWN },
-		{ "status", "{\"type\":\"status\"}", KV_UNKNOWN },
-		{ "noop", "{\"type\":\"noop\"}", KV_UNKNOWN },
-		{ "watch", "{\"type\":\"watch\",\"prefix\":\"\"}", KV_UNKNOWN },
-		{ "reads", "{\"type\":\"reads\"}", KV_UNKNOWN },
-		{ "", "{}", KV_UNKNOWN },
+		{ "read", "{\"type\":\"read\",\"key\":1}", { KV_READ, 0 } },
+		{ "list", "{\"type\":\"list\",\"prefix\":\"\"}", { KV_READ, 0 } },
+		{ "list", "{\"type\":\"list\"}", { KV_READ, 0 } },
+		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"r\",1,null],[\"r\",2,null]]}", { KV_READ, 0 } },
+		{ "txn", "{\"type\":\"txn\",\"txn\":[]}", { KV_READ, 0 } },
+		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"r\",1,null],[\"w\",2,3]]}", { KV_WRITE, 1 } },
+		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"is\",1,2],[\"missing\",2],[\"unchanged\",3,4]]}", { KV_READ, 0 } },
+		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"is\",1,2],[\"w\",2,3]]}", { KV_WRITE, 2 } },
+		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"d\",1]]}", { KV_WRITE, 2 } },
+		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"missing\",1]],\"session\":\"s\",\"seq\":1}", { KV_WRITE, 2 } },
+		{ "read", "{\"type\":\"read\",\"key\":1,\"index\":true}", { KV_READ, 0 } },
+		{ "read", "{\"type\":\"read\",\"key\":1,\"index\":true,\"session\":\"s\",\"seq\":1}", { KV_WRITE, 1 } },
+		{ "write", "{\"type\":\"write\",\"key\":1,\"value\":null}", { KV_WRITE, 1 } },
+		{ "cas", "{\"type\":\"cas\",\"key\":1,\"from\":1,\"to\":2}", { KV_WRITE, 1 } },
+		{ "delete", "{\"type\":\"delete\",\"key\":1}", { KV_WRITE, 1 } },
+		{ "read", "{\"type\":\"read\",\"key\":1,\"session\":\"s\",\"seq\":1}", { KV_WRITE, 1 } },
+		{ "write", "{\"\\u0074ype\":\"wr\\u0069te\",\"k\\u0065y\":1,\"value\":1}", { KV_WRITE, 1 } },
+		{ "write", "{\"type\":\"write\",\"key\":1,\"value\":1,\"session\":\"s\",\"seq\":9,\"needs\":[]}", { KV_WRITE, 2 } },
+		{ "read", "{\"type\":\"read\",\"key\":1,\"needs\":[2]}", { KV_READ, 0 } },
+		{ "sessions", "{\"type\":\"sessions\"}", { KV_READ, 0 } },
+		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"session\",\"s\",1,[null]]]}", { KV_WRITE, 2 } },
+		{ "lease", "{\"type\":\"lease\",\"lease\":\"a\",\"ttl\":100}", { KV_WRITE, 2 } },
+		{ "release", "{\"type\":\"release\",\"lease\":\"a\"}", { KV_WRITE, 2 } },
+		{ "write", "{\"type\":\"write\",\"key\":1,\"value\":1,\"ttl\":5}", { KV_WRITE, 4 } },
+		{ "write", "{\"type\":\"write\",\"key\":1,\"value\":1,\"ttl\":315619200001}", { KV_WRITE, 5 } },
+		{ "txn", "{\"type\":\"txn\",\"txn\":[[\"d\",1],[\"get\",1]]}", { KV_WRITE, 4 } },
+		{ "keep", "{\"type\":\"keep\",\"lease\":\"a\"}", { KV_KEEP, 2 } },
+		{ "expire", "{\"type\":\"expire\",\"lease\":\"a\",\"index\":1,\"since\":0}", { KV_UNKNOWN, 0 } },
+		{ "status", "{\"type\":\"status\"}", { KV_UNKNOWN, 0 } },
+		{ "noop", "{\"type\":\"noop\"}", { KV_UNKNOWN, 0 } },
+		{ "watch", "{\"type\":\"watch\",\"prefix\":\"\"}", { KV_UNKNOWN, 0 } },
+		{ "reads", "{\"type\":\"reads\"}", { KV_UNKNOWN, 0 } },
+		{ "", "{}", { KV_UNKNOWN, 0 } },
 	};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const char *error = "not set";
+		struct kv_class class = kv_classify(cases[i].type, strlen(cases[i].type), cases[i].body, strlen(cases[i].body), &error);
 
-		assert_int_equal(kv_classify(cases[i].type, strlen(cases[i].type), cases[i].body, strlen(cases[i].body),
-					     &error), cases[i].class);
+		assert_int_equal(class.kind, cases[i].class.kind);
+		assert_int_equal(class.version, cases[i].class.version);
 		assert_null(error);
 	}
 }
@@ -129,7 +133,7 @@ static void a_malformed_request_is_refused_before_it_is_a_command_and_as_one(voi
 		const char *error;
 
 		form(body, sizeof(body), "{\"type\":\"%s\"%s%s}", malformed[i].type, *malformed[i].rest ? "," : "", malformed[i].rest);
-		assert_int_not_equal(kv_classify(malformed[i].type, strlen(malformed[i].type), body, strlen(body), &error), KV_UNKNOWN);
+		assert_int_not_equal(kv_classify(malformed[i].type, strlen(malformed[i].type), body, strlen(body), &error).kind, KV_UNKNOWN);
 		assert_non_null(error);
 		assert_string_equal(error, malformed[i].error);
 		form(expected, sizeof(expected), ERROR(12, "%s"), malformed[i].error);

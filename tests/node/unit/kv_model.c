@@ -422,7 +422,7 @@ static void play(uint64_t seed, unsigned commands)
 		text = write_body(&d, body);
 		answer.len = 0;
 		model.index = i;
-		if (kv_classify(type, strlen(type), text, strlen(text), &error) == KV_READ)
+		if (kv_classify(type, strlen(type), text, strlen(text), &error).kind == KV_READ)
 			kv_read(kv, text, strlen(text), &answer);
 		else
 			kv_apply(kv, i, text, strlen(text), &answer);

@@ -54,7 +54,7 @@ static inline void compare_txns(const struct request *fast, const struct request
 	assert(same_text(fast->stamp.json, spaced->stamp.json) && same_text(fast->needs, spaced->needs));
 	assert(same_text(fast->lease_name.json, spaced->lease_name.json) && same_text(fast->lease_id.json, spaced->lease_id.json));
 	assert(fast->brief == spaced->brief && fast->reads_only == spaced->reads_only && fast->appends_deep == spaced->appends_deep);
-	assert(fast->second == spaced->second && same_string(fast->fourth, spaced->fourth));
+	assert(fast->second == spaced->second && fast->version == spaced->version && same_string(fast->feature, spaced->feature));
 	assert(fast->ops.count == spaced->ops.count);
 	for (uint32_t i = 0; i < fast->ops.count; i++)
 		compare_ops(&fast->ops.at[i], &spaced->ops.at[i]);
@@ -70,7 +70,7 @@ static inline bool compare_parsers(struct wire_text body)
 	put_spaced(&text, body);
 	spaced_fault = request_read(&spaced, text.at, text.len);
 	assert(fast.type == spaced.type && same_string(fault, spaced_fault));
-	if (!fault && fast.type == REQUEST_TXN)
+	if (!fault && fast.type == REQUEST_txn)
 		compare_txns(&fast, &spaced);
 	request_release(&fast);
 	request_release(&spaced);

@@ -91,7 +91,7 @@ static inline void play(const struct step *step, size_t count)
 		bool read;
 
 		assert_int_equal(sscanf(step[i].body, "{\"type\":\"%15[a-z]\"", type), 1);
-		read = kv_classify(type, strlen(type), step[i].body, strlen(step[i].body), &error) == KV_READ;
+		read = kv_classify(type, strlen(type), step[i].body, strlen(step[i].body), &error).kind == KV_READ;
 		assert_string_equal(read ? ask(&m, step[i].body) : apply(&m, step[i].body), step[i].answer);
 	}
 	machine_release(&m);

@@ -171,7 +171,7 @@ static void a_request_is_done_only_where_the_keys_exist_that_it_needs(void **sta
 
 	(void)state;
 	PLAY(steps);
-	assert_int_equal(kv_classify("read", 4, malformed, strlen(malformed), &error), KV_READ);
+	assert_int_equal(kv_classify("read", 4, malformed, strlen(malformed), &error).kind, KV_READ);
 	assert_string_equal(error, "'needs' must be an array");
 }
 

@@ -24,11 +24,11 @@ static inline void program_record(const char *call, uint64_t index)
 		buf_printf(&program.calls, "(%" PRIu64 ")", index);
 }
 
-static inline enum machine_class program_classify(void *state, struct wire_text type, struct wire_text body,
+static inline struct kv_class program_classify(void *state, struct wire_text type, struct wire_text body,
 						  const char **error)
 {
 	(void)state, (void)body, (void)error;
-	return wire_text_is(type, "apply") ? MACHINE_WRITE : MACHINE_UNKNOWN;
+	return wire_text_is(type, "apply") ? (struct kv_class){ KV_WRITE, 1 } : (struct kv_class){ KV_UNKNOWN, 0 };
 }
 
 static inline bool program_apply(void *state, uint64_t index, struct wire_text command, struct buf *reply)

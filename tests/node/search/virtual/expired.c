@@ -2,19 +2,21 @@
 #include "lib/node/keys/state.h"
 #include "tests/node/search/virtual/virtual.h"
 
-WRAP(expiry_apply_tick);
+WRAP(tick_handler);
 WRAP(state_delete);
 
 struct buf expired_keys;
 
 static bool in_tick;
 
-void wrap_expiry_apply_tick(struct kv *kv, uint64_t index, struct wire_text command, struct buf *answer)
+static void apply_tick(struct kv *kv, uint64_t index, const struct request *q, struct buf *answer)
 {
 	in_tick = true;
-	real_expiry_apply_tick(kv, index, command, answer);
+	real_tick_handler.apply(kv, index, q, answer);
 	in_tick = false;
 }
+
+const struct request_handler wrap_tick_handler = { .apply = apply_tick };
 
 void wrap_state_delete(struct kv *kv, uint64_t index, const struct key *key, struct record *r)
 {

@@ -13,8 +13,8 @@
 
 /* Declares wrap_NAME, which the linker calls in place of NAME, and real_NAME. The Makefile looks for this macro. */
 #define WRAP(name) \
-	__typeof__(name) wrap_##name __asm__("__wrap_" #name); \
-	__typeof__(name) real_##name __asm__("__real_" #name)
+	extern __typeof__(name) wrap_##name __asm__("__wrap_" #name); \
+	extern __typeof__(name) real_##name __asm__("__real_" #name)
 
 /* --- link.c --- */
 extern struct order order;              /* the latest one */
