@@ -59,11 +59,10 @@ static void log_bad_line(struct proxy *p, const char *why)
 }
 
 /* Sends an error to the client if its request has a msg_id. */
-static void reply_error(struct proxy *p, struct wire_text src, struct wire_text msg_id, enum wire_code code,
-			const char *why)
+static void reply_error(struct proxy *p, struct wire_text src, struct wire_text msg_id, struct wire_failure failure)
 {
 	if (src.p && msg_id.p)
-		wire_error(&p->out, p->id, src, msg_id, code, why);
+		wire_refuse(&p->out, p->id, src, msg_id, failure);
 }
 
 /* Refuses an invalid line (`why` is NULL) or the start of an overlong one.  Either may still name its sender. */
@@ -76,17 +75,17 @@ static void refuse_line(struct proxy *p, const char *text, size_t len, const cha
 		why = bad ? line.error : "out of memory";       /* place_read failed on a valid line */
 	log_bad_line(p, why);
 	if (line.in_reply_to.kind == WIRE_ABSENT)
-		reply_error(p, line.src, line.msg_id.json, WIRE_MALFORMED, why);
+		reply_error(p, line.src, line.msg_id.json, (struct wire_failure){ WIRE_MALFORMED, REASON_NONE, why });
 }
 
-static void refuse_request(struct proxy *p, const struct request *r, enum wire_code code, const char *why)
+static void refuse_request(struct proxy *p, const struct request *r, struct wire_failure failure)
 {
 	char src[WIRE_NAME_BYTES_MAX + 1];
 
 	if (r->part[REQUEST_MSG_ID].value.kind == WIRE_ABSENT || !wire_string(&r->part[REQUEST_SRC].value, src, WIRE_NAME_BYTES_MAX))
-		log_bad_line(p, why);
+		log_bad_line(p, failure.text);
 	else
-		reply_error(p, (struct wire_text){ src, strlen(src) }, r->part[REQUEST_MSG_ID].value.json, code, why);
+		reply_error(p, (struct wire_text){ src, strlen(src) }, r->part[REQUEST_MSG_ID].value.json, failure);
 }
 
 /* Refuses a request type without a key, and names the nodes that could handle it. */
@@ -98,12 +97,12 @@ static void refuse_type(struct proxy *p, const struct request *r)
 
 	if (!wire_string(&r->part[REQUEST_TYPE].value, type, WIRE_NAME_BYTES_MAX))
 		strcpy(type, "this");
-	buf_printf(&why, "'%s' has no key, so it cannot be routed; select a node with --to:", type);
+	buf_printf(&why, "'%s' has no key, so it cannot be routed; " WIRE_UNROUTABLE ":", type);
 	for (uint32_t i = 0; i < nodes->n && i < NAMED_MAX; i++)
 		buf_printf(&why, "%s%.*s", i ? ", " : " ", (int)nodes->at[i].name_len, nodes->at[i].name);
 	buf_puts(&why, nodes->n > NAMED_MAX ? ", ..." : "");
 	buf_putc(&why, '\0');
-	refuse_request(p, r, WIRE_NOT_SUPPORTED, why.at);
+	refuse_request(p, r, (struct wire_failure){ WIRE_NOT_SUPPORTED, REASON_UNROUTABLE, why.at });
 	buf_release(&why);
 }
 
@@ -135,7 +134,7 @@ static void handle_shards(struct proxy *p, const struct request *r)
 	else
 		why = shard_map_reply(&p->shards, &p->place, &line, &fields);
 	if (why)
-		refuse_request(p, r, WIRE_MALFORMED, why);
+		refuse_request(p, r, (struct wire_failure){ WIRE_MALFORMED, REASON_NONE, why });
 	else if (line.msg_id.kind)
 		wire_reply(&p->out, wire_text_of(p->id), line.src, (struct wire_text){ fields.at, fields.len }, line.msg_id.json);
 	buf_release(&fields);
@@ -161,7 +160,7 @@ static void handle_line(struct proxy *p, const char *line, size_t len)
 	}
 	code = place_find(&r, &p->place);
 	if (code) {
-		refuse_request(p, &r, code, p->place.why.at);
+		refuse_request(p, &r, (struct wire_failure){ code, p->place.reason, p->place.why.at });
 	} else if (p->place.owner != RING_NONE) {
 		const struct ring_node *node = &p->reload.fleet->state.nodes.at[p->place.owner];
 

@@ -61,19 +61,6 @@ static void take_greeting(struct client *c, const struct wire_line *reply)
 		snprintf(c->ring, sizeof(c->ring), "%.*s", (int)reply->src.len, reply->src.p);
 }
 
-bool client_is_starting(const char *why)
-{
-	return why && !strncmp(why, WIRE_STARTING, strlen(WIRE_STARTING));
-}
-
-static bool is_postponed(const struct wire_line *message)
-{
-	char text[CLIENT_TEXT_BYTES];
-	uint64_t code;
-
-	return client_error(message, &code, text) && client_is_starting(text);
-}
-
 /* The next reply to a greeting, or the next other message. */
 static int hear(struct client *c, struct wire_line *message, bool greeting, uint64_t deadline_ns)
 {
@@ -91,7 +78,7 @@ static int hear(struct client *c, struct wire_line *message, bool greeting, uint
 			c->observe(c->observer, message);
 		if (client_is_reply(message, 0))
 			take_greeting(c, message);
-		if (client_is_pending(message) || is_postponed(message))
+		if (client_is_pending(message) || wire_reason_of(message) == REASON_STARTING)
 			c->pending_ns = monotonic_ns();
 		if (client_is_reply(message, 0) == greeting || ((c->awaits_probe || c->unicast.unprobed) && !greeting))
 			return 1;
@@ -376,7 +363,10 @@ bool client_must_retry(struct client *c, const struct wire_line *reply)
 {
 	uint64_t code;
 
-	if (client_is_forgotten(reply) || !client_error(reply, &code, c->answered) || !client_may_ask_again(code))
+	if (client_is_forgotten(reply) || !client_error(reply, &code, c->answered))
+		return false;
+	c->answered_reason = wire_reason_of(reply);
+	if (!client_may_ask_again(code))
 		return false;
 	c->why = c->answered;
 	c->refused = code == WIRE_UNAVAILABLE;
@@ -452,6 +442,7 @@ const struct wire_line *client_ask_in_session(struct client *c, struct request *
 	r->first_id = r->last_id = 0;
 	c->why = NULL;
 	*c->answered = '\0';
+	c->answered_reason = REASON_NONE;
 	c->sent_long = false;
 	while (monotonic_ns() < deadline_ns) {
 		uint64_t started_ns = monotonic_ns();
@@ -471,7 +462,7 @@ const struct wire_line *client_ask_in_session(struct client *c, struct request *
 			break;
 		maybe_applied |= r->seq && !c->refused;
 		all_refused &= c->refused;
-		c->is_full = all_refused && client_is_full_error(c->answered);
+		c->is_full = all_refused && wire_reason_is_full(c->answered_reason);
 		if (rc < 0)
 			retry_fail(&retry, !c->refused);
 		retry_end(&retry, &c->link);
@@ -481,7 +472,7 @@ const struct wire_line *client_ask_in_session(struct client *c, struct request *
 		link_pause_until(&c->link, earlier(retry.due_ns, deadline_ns));
 	}
 	/* The refusal explains the failure better than a last attempt that the deadline has cut short. */
-	if (client_is_full_error(c->answered))
+	if (wire_reason_is_full(c->answered_reason))
 		c->why = c->answered;
 	return NULL;
 }

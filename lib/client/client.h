@@ -40,6 +40,7 @@ struct client {
 	const char *why;                /* there was no answer: a clause, or NULL where just nothing came */
 	const char *connect_error;      /* why the last attempt to connect failed, or NULL */
 	char answered[CLIENT_TEXT_BYTES];       /* where that was an answer that leaves the outcome open: its text */
+	enum wire_reason answered_reason;
 	bool refused;                   /* and it says that nothing happened: it may be asked for again */
 	bool is_full;                   /* client_ask has failed, and the write was refused for lack of disk space or memory */
 	void (*observe)(void *observer, const struct wire_line *);      /* gets each message for us; or NULL */
@@ -101,8 +102,11 @@ __attribute__((warn_unused_result))
 int client_hear(struct client *, struct wire_line *, uint64_t deadline_ns);
 /* The same until `until_ns`, or up to client_deadline while a transfer makes progress. */
 int client_await(struct client *, struct wire_line *, uint64_t until_ns, uint64_t deadline_ns);
-/* True if the text of an error, which may be NULL, reports that a new cluster is postponed for a limited time. */
-bool client_is_starting(const char *why);
+/* Returns the reason of the error whose text is `why`, if the client has received one. */
+static inline enum wire_reason client_why_reason(const struct client *c)
+{
+	return c->why == c->answered ? c->answered_reason : REASON_NONE;
+}
 /* Returns the deadline, or with `extends` a later one while a long transfer may be running. */
 uint64_t client_deadline(const struct client *, uint64_t deadline_ns);
 
@@ -135,9 +139,5 @@ bool client_number(const struct wire_line *, const char *name, uint64_t *);
 bool client_error(const struct wire_line *, uint64_t *code, char text[CLIENT_TEXT_BYTES]);
 /* Is it an error with this code? */
 bool client_is_error(const struct wire_line *, enum wire_code);
-/* True if the text of an error reports a full disk or full memory. */
-bool client_is_full_error(const char *text);
-/* True for the errors with which only releases up to 0.3.0 refuse an unknown operation or a long txn. */
-bool client_is_old_txn_refusal(const struct wire_line *);
 
 #endif

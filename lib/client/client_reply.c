@@ -61,25 +61,3 @@ bool client_is_reply(const struct wire_line *message, uint64_t msg_id)
 
 	return wire_u64(&message->in_reply_to, &id) && id == msg_id;
 }
-
-bool client_is_old_txn_refusal(const struct wire_line *reply)
-{
-	static const char *const starts[] = {
-		"an operation of 'txn' is no", "'txn' has an operation that is none of",
-		"'txn' has an operation with too few", "'txn' has too many operations",
-	};
-	char text[CLIENT_TEXT_BYTES];
-	uint64_t code;
-
-	if (!client_error(reply, &code, text) || code != WIRE_MALFORMED)
-		return false;
-	for (size_t i = 0; i < sizeof(starts) / sizeof(*starts); i++)
-		if (!strncmp(text, starts[i], strlen(starts[i])))
-			return true;
-	return false;
-}
-
-bool client_is_full_error(const char *text)
-{
-	return !strncmp(text, WIRE_DISK_FULL, strlen(WIRE_DISK_FULL)) || !strncmp(text, WIRE_MEMORY_FULL, strlen(WIRE_MEMORY_FULL));
-}

@@ -22,6 +22,7 @@ struct search {
 	uint64_t deadline_ns;
 	char confirmed[WIRE_NAME_BYTES_MAX + 1];        /* a node that has replied to its name, or empty */
 	char unavailable[CLIENT_TEXT_BYTES];            /* the text of the last error 11, or empty */
+	enum wire_reason unavailable_reason;
 	bool status_replied;            /* any status probe got a reply */
 	bool all_down;                  /* netfault's last reply lists every node as down */
 };
@@ -63,7 +64,10 @@ static bool note_reply(struct search *s, const struct wire_line *reply, uint64_t
 	s->status_replied |= !msg_id || msg_id >= FIRST_PROBE_ID;
 	if (msg_id >= FIRST_PROBE_ID && client_is(reply, "status_ok"))
 		copy_src(s->confirmed, reply);
-	return !client_is_error(reply, WIRE_UNAVAILABLE) || !client_error(reply, &code, s->unavailable);
+	if (!client_is_error(reply, WIRE_UNAVAILABLE))
+		return true;
+	s->unavailable_reason = wire_reason_of(reply);
+	return !client_error(reply, &code, s->unavailable);
 }
 
 /* Waits for a reply to this probe, or until a node is confirmed. */
@@ -196,8 +200,10 @@ const char *unicast_find(struct client *c, const struct request *r, uint64_t dea
 		return "*";
 	if (*s.confirmed)
 		return memcpy(c->unicast.last, s.confirmed, sizeof(s.confirmed));
-	if (*s.unavailable)
+	if (*s.unavailable) {
 		c->why = memcpy(c->answered, s.unavailable, sizeof(s.unavailable));
+		c->answered_reason = s.unavailable_reason;
+	}
 	return NULL;
 }
 

@@ -65,7 +65,7 @@ answers() {
 	run hashring -n a,b --requests <lines
 	assert_success
 	assert_output '{"src":"c1","dest":"b","body":{"type":"txn","msg_id":1,"txn":[["r","x",null],["w","z",1]]}}
-{"src":"hashring","dest":"c1","body":{"type":"error","in_reply_to":2,"code":14,"text":"the keys have several owners: \"x\" belongs to b, \"y\" to a"}}'
+{"src":"hashring","dest":"c1","body":{"type":"error","in_reply_to":2,"code":14,"text":"the keys have several owners: \"x\" belongs to b, \"y\" to a","reason":"several_owners"}}'
 }
 
 # --- What a ring cannot do ---

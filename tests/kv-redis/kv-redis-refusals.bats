@@ -173,13 +173,13 @@ with_refusals() {
 		    if is_commit(body) and any(operation[0] == 'w' for operation in body['txn']):
 		        message['body'] = {'type': 'growth', 'msg_id': body['msg_id']}
 		    elif body['type'] == 'error' and body['code'] == 10:
-		        body.update(code=11, text='out of memory: the budget is 1M')
+		        body.update(code=11, text='the budget is 1M', reason='memory_full')
 		    else:
 		        return line
 		    return json.dumps(message).encode() + b'\n'
 
 		relay.rewrite = refuse_growth
-		refusal = '-OOM the command was not executed: out of memory: the budget is 1M'
+		refusal = '-OOM the command was not executed: the budget is 1M'
 		equal(client('SET', 'a', 2), refusal)
 		equal(client.pipeline([['GET', 'a'], ['INCR', 'a'], ['DEL', 'b']]), [b'1', refusal, 1])
 		equal(client.pipeline([['MULTI'], ['DEL', 'c'], ['SET', 'd', 1], ['EXEC']])[-1], refusal)

@@ -303,7 +303,7 @@ long_txn() {
 		long_txn $first $((first + 9999 < keys ? first + 9999 : keys)) '["ttl",&,600000]'
 	done >replies
 	grep -q txn_ok replies
-	grep -q 'out of memory: ' replies
+	grep -q 'out of memory: [^"]*","reason":"memory_full"' replies
 	long_txn 1 1000 '["ttl",&,700000]' | grep -q txn_ok
 	long_txn 1 1000 '["ttl",&,null]' | grep -q txn_ok
 }

@@ -470,7 +470,7 @@ answered() {
 		on_small_disk 1024 timeout 300 "$NODE" "${alone[@]}" --data d --segment-size 64K >output 2>err || status=$?
 	assert_equal $status 0
 	grep -q "^$NODE: node 'n1' is low on disk space" err
-	grep -q '"code":11,"text":"disk full: ' output
+	grep -q '"code":11,"text":"disk full: [^"]*","reason":"disk_full"' output
 	jq -r 'select(.body.type == "write_ok") | "k\(.body.in_reply_to)"' output | sort >keys
 	[ "$(wc -l <keys)" -gt 50 ]
 	start_node "${alone[@]}" --data kept --segment-size 64K

@@ -27,7 +27,7 @@ large() {
 	for what in log snapshot; do
 		# The question is there before the node is.
 		requests 1 1 '{"type":"read","key":"k1"}' | "$NODE" "${alone[@]}" >out
-		assert_regex "$(cat out)" "\"code\":11,\"text\":\"loading: [0-9]+ % of the $what is read\""
+		assert_regex "$(cat out)" "\"code\":11,\"text\":\"loading: [0-9]+ % of the $what is read\",\"reason\":\"loading\""
 		start_node "${alone[@]}"
 		# A key that is there has another value.
 		last='{"type":"cas","key":"k90","from":0,"to":0}'

@@ -141,6 +141,7 @@ roll_under_kv_redis() {
 # assert_names SECOND MEMBER
 assert_names() {
 	assert_equal "$(reply "$1" '"\(.code) \(.text)"')" "11 'ttl' is not supported by node '$2': upgrade that node"
+	assert_equal "$(reply "$1" '"\(.reason) \(.needs_version)"')" "node_outdated 4"
 }
 
 @test "a write with a ttl gets an error that names the old member, through the leader and both kinds of follower" {

@@ -50,6 +50,7 @@ static enum wire_code refuse(struct place *p, enum wire_code code, const char *w
 {
 	buf_clear(&p->why, KEEP_BYTES);
 	buf_add(&p->why, why, strlen(why) + 1);
+	p->reason = code == WIRE_ABORT ? REASON_UNROUTABLE : REASON_NONE;
 	return code;
 }
 
@@ -58,7 +59,7 @@ static enum wire_code refuse_owners(struct place *p, struct wire_text first, str
 	const struct ring_node *node = p->fleet->state.nodes.at;
 
 	buf_clear(&p->why, KEEP_BYTES);
-	buf_puts(&p->why, "the keys have several owners: ");
+	buf_puts(&p->why, WIRE_SEVERAL_OWNERS ": ");
 	buf_excerpt(&p->why, first.p, first.len, EXCERPT_BYTES);
 	buf_printf(&p->why, " belongs to %.*s, ", (int)node[p->owner].name_len, node[p->owner].name);
 	buf_excerpt(&p->why, other.p, other.len, EXCERPT_BYTES);
@@ -66,6 +67,7 @@ static enum wire_code refuse_owners(struct place *p, struct wire_text first, str
 	if (p->hash_tag)
 		buf_puts(&p->why, "; keys with the same tag stay together, as in {cart7}/items and {cart7}/sum");
 	buf_putc(&p->why, '\0');
+	p->reason = REASON_SEVERAL_OWNERS;
 	return WIRE_ABORT;
 }
 

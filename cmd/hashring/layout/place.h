@@ -26,7 +26,8 @@ struct place {
 	const struct fleet *fleet;
 	bool needs, hash_tag;           /* --needs, --hash-tag */
 	uint32_t owner;                 /* the owner of all keys; RING_NONE: the request has no keys */
-	struct buf why;                 /* the reason for a refusal, NUL-terminated */
+	struct buf why;                 /* the text of a refusal, NUL-terminated */
+	enum wire_reason reason;
 	struct buf key, text;           /* scratch */
 	struct json_path path[REQUEST_PARTS];
 	uint32_t *slot;                 /* of each key, with `needs` */
@@ -39,7 +40,7 @@ void place_release(struct place *);
 /* Returns false if the line is not a message; wire_parse then gives the reason. */
 bool place_read(struct request *, const struct place *, const char *line, size_t len);
 
-/* Returns 0 and sets place->owner, or returns an error code and sets place->why. */
+/* Returns 0 and sets place->owner, or returns an error code and sets place->why and place->reason. */
 enum wire_code place_find(const struct request *, struct place *);
 /* The same for one key.  With `needs`, it also sets place->slot[0]. */
 enum wire_code place_find_key(const struct wire_value *key, struct place *);

@@ -36,23 +36,21 @@ enum backend_outcome backend_fail(struct backend *b, enum backend_outcome outcom
 	va_start(args, format);
 	vsnprintf(b->why, sizeof(b->why), format, args);
 	va_end(args);
+	b->reason = REASON_NONE;
 	return outcome;
 }
 
 enum backend_outcome backend_exceeds_allowance(struct backend *b)
 {
-	return backend_fail(b, BACKEND_REJECTED, WIRE_MEMORY_FULL ALLOWANCE_TEXT);
+	backend_fail(b, BACKEND_REJECTED, WIRE_MEMORY_FULL ALLOWANCE_TEXT);
+	b->reason = REASON_MEMORY_FULL;
+	return BACKEND_REJECTED;
 }
 
 enum backend_outcome backend_malformed(struct backend *b)
 {
 	return backend_fail(b, BACKEND_REJECTED, "unexpected reply '%.*s' from %.*s", (int)b->reply->type.len,
 			    b->reply->type.p, (int)b->reply->src.len, b->reply->src.p);
-}
-
-static bool is_memory_full(const char *text)
-{
-	return !strncmp(text, WIRE_MEMORY_FULL, strlen(WIRE_MEMORY_FULL));
 }
 
 void backend_describe(struct backend *b, enum backend_outcome outcome, char error[static BACKEND_ERROR_BYTES])
@@ -63,7 +61,7 @@ void backend_describe(struct backend *b, enum backend_outcome outcome, char erro
 		prefix = "TRYAGAIN the command was not executed:";
 	else if (outcome == BACKEND_UNKNOWN)
 		prefix = "UNKNOWN the command may or may not have been executed:";
-	else if ((outcome == BACKEND_FULL || outcome == BACKEND_REJECTED) && is_memory_full(b->why))
+	else if ((outcome == BACKEND_FULL || outcome == BACKEND_REJECTED) && b->reason == REASON_MEMORY_FULL)
 		prefix = "OOM the command was not executed:";
 	else if (outcome == BACKEND_FULL)
 		prefix = "MISCONF the command was not executed:";
@@ -76,12 +74,7 @@ void backend_describe(struct backend *b, enum backend_outcome outcome, char erro
 /* True for an error 11 that lasts until an operator acts. */
 static bool is_lasting_refusal(const struct wire_line *reply)
 {
-	char text[CLIENT_TEXT_BYTES];
-	uint64_t code;
-
-	if (!client_error(reply, &code, text) || code != WIRE_UNAVAILABLE)
-		return false;
-	return client_is_full_error(text) || strstr(text, WIRE_OUTDATED) || strstr(text, WIRE_MAYBE_OUTDATED);
+	return client_is_error(reply, WIRE_UNAVAILABLE) && (wire_reason_is_full(wire_reason_of(reply)) || wire_lacking_version(reply));
 }
 
 /* A session's reply is lost.  Retries would get the same error. */
@@ -100,9 +93,9 @@ static enum backend_outcome reword_outdated(struct backend *b)
 {
 	char rest[sizeof(b->why)] = "";
 
-	if (strstr(b->why, WIRE_LONG_TTL))
+	if (wire_lacking_version(b->reply) > 4)
 		return BACKEND_OUTDATED;
-	if (client_is_old_txn_refusal(b->reply))
+	if (client_is_error(b->reply, WIRE_MALFORMED))
 		snprintf(rest, sizeof(rest), WIRE_OUTDATED "%.*s': upgrade that node", (int)b->reply->src.len, b->reply->src.p);
 	else
 		snprintf(rest, sizeof(rest), "%s", strchrnul(b->why + 1, '\''));
@@ -128,15 +121,16 @@ static enum backend_outcome classify(struct backend *b)
 		backend_malformed(b);
 		return b->request.once ? BACKEND_UNKNOWN : BACKEND_REJECTED;
 	}
+	b->reason = wire_reason_of(b->reply);
 	switch (code) {
 	case WIRE_NO_KEY:
 		return BACKEND_MISSING;
 	case WIRE_PRECONDITION:
 		return BACKEND_CONFLICT;
 	case WIRE_UNAVAILABLE:
-		return client_is_full_error(b->why) ? BACKEND_FULL : reword_outdated(b);
+		return wire_reason_is_full(b->reason) ? BACKEND_FULL : reword_outdated(b);
 	case WIRE_MALFORMED:
-		return client_is_old_txn_refusal(b->reply) ? reword_outdated(b) : BACKEND_REJECTED;
+		return wire_lacking_version(b->reply) ? reword_outdated(b) : BACKEND_REJECTED;
 	case WIRE_FORBIDDEN:
 		return BACKEND_FORBIDDEN;
 	case WIRE_NO_NODE:
@@ -346,14 +340,17 @@ enum backend_outcome backend_query(struct backend *b)
 /* One try was refused, but another may have run.  The fence needs no space, and decides. */
 static enum backend_outcome resolve_refusal(struct backend *b, enum backend_outcome outcome)
 {
+	enum wire_reason reason = b->reason;
 	char refusal[sizeof(b->why)];
 
 	memcpy(refusal, b->why, sizeof(refusal));
 	if (!send_fence(b))
 		return BACKEND_UNKNOWN;
-	if (client_is(b->reply, "read_ok") || client_is_error(b->reply, WIRE_NO_KEY))
-		return backend_fail(b, outcome, "%s", refusal);
-	return classify(b);
+	if (!client_is(b->reply, "read_ok") && !client_is_error(b->reply, WIRE_NO_KEY))
+		return classify(b);
+	memcpy(b->why, refusal, sizeof(refusal));
+	b->reason = reason;
+	return outcome;
 }
 
 enum backend_outcome backend_commit(struct backend *b)

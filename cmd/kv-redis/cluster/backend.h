@@ -21,7 +21,7 @@ enum backend_outcome {
 	BACKEND_REJECTED,               /* a retry cannot help, but a smaller request may succeed */
 	BACKEND_FORBIDDEN,              /* error 40: the same, because the client lacks a right */
 	BACKEND_OUTDATED,               /* a node may lack version 4: see version.h */
-	BACKEND_FULL,                   /* the nodes lack disk space or memory, as `why` shows */
+	BACKEND_FULL,                   /* the nodes lack disk space or memory, as `reason` shows */
 	BACKEND_UNAVAILABLE,
 	BACKEND_UNKNOWN,
 };
@@ -29,7 +29,7 @@ enum backend_outcome {
 /* True for a failure of the cluster, which the same request may not meet later. */
 static inline bool backend_is_transient(enum backend_outcome outcome)
 {
-	return outcome >= BACKEND_FULL;
+	return outcome == BACKEND_FULL || outcome == BACKEND_UNAVAILABLE || outcome == BACKEND_UNKNOWN;
 }
 
 enum { BACKEND_ERROR_BYTES = 1000 };
@@ -46,6 +46,7 @@ struct backend {
 	struct request request;         /* the caller appends its fields */
 	const struct wire_line *reply;  /* after BACKEND_OK or BACKEND_CONFLICT of a query; of a commit, only the latter */
 	char why[CLIENT_TEXT_BYTES];    /* after any other outcome: a clause */
+	enum wire_reason reason;        /* of that failure */
 	uint64_t round_trip_ns;         /* of the last request that needed no retry */
 	bool is_restricted;             /* the last reply came through a socket with one client's rights */
 	bool has_failed;                /* some client got TRYAGAIN, UNKNOWN, MISCONF or OOM */

@@ -1,7 +1,6 @@
 /* listing: see listing.h */
 #include "cmd/kv-redis/commands/listing.h"
 #include "lib/base/err.h"
-#include "lib/base/json/answer.h"
 #include "lib/core/kit/digits.h"
 #include "cmd/kv-redis/data/encoding.h"
 #include "cmd/kv-redis/data/pages.h"
@@ -165,7 +164,7 @@ static enum backend_outcome delete_page(struct listing *l, struct backend *b)
 			count /= 2;
 			continue;
 		}
-		if (outcome != BACKEND_OK && !(outcome == BACKEND_REJECTED && strstr(b->why, ANSWER_LOCK)))
+		if (outcome != BACKEND_OK && !(outcome == BACKEND_REJECTED && b->reason == REASON_KEY_IS_LOCK))
 			return outcome;
 		l->has_deleted |= outcome == BACKEND_OK;
 		first += count;

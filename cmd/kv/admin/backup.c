@@ -159,7 +159,7 @@ static bool ask(struct command *c, struct piece *p)
 	p->took_ns = monotonic_ns() - start_ns;
 	buf_release(&r.members);
 	if (!answer && (!p->number || !c->addresses))
-		command_no_answer(c, c->client.why);
+		command_no_answer(c);
 	if (!answer)
 		snprintf(p->why, CLIENT_TEXT_BYTES, "'%s' has stopped replying", c->client.to);
 	if (!answer || (p->number && !client_is_ok(answer, r.type) && command_code(c, answer, p->why) == WIRE_ABORT))

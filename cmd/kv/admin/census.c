@@ -254,7 +254,7 @@ void census_ask_until(struct census *c, uint64_t deadline_ns)
 {
 	while (!census_ask(c) && !c->is_router) {
 		if (monotonic_ns() >= deadline_ns)
-			command_no_answer(c->command, c->why);
+			command_give_up(c->command, c->why, REASON_NONE);
 		link_sleep_until(monotonic_ns() + PAUSE_NS);
 	}
 }

@@ -35,6 +35,7 @@ struct health {
 	bool named, hidden;             /* a member has replied to its name; none can, as behind another netfault */
 	bool is_router;                 /* the last error shows that the server leads to several groups */
 	char why[CLIENT_TEXT_BYTES];    /* the last error */
+	enum wire_reason reason;
 };
 
 /* Returns "down", "lagging" or "".  The leader's match index also shows a follower that cannot flush its log. */
@@ -130,6 +131,7 @@ static void take(struct health *h, const struct wire_line *reply)
 	} else if (is_read && (client_is(reply, "read_ok") || client_is_error(reply, WIRE_NO_KEY))) {
 		h->read = true;
 	} else if (client_error(reply, &code, h->why)) {
+		h->reason = wire_reason_of(reply);
 		h->is_router = is_read ? code == WIRE_ABORT : !is_write && !h->command->to && command_exit(code) == EXIT_USAGE;
 		if (h->is_router)
 			return;
@@ -351,7 +353,7 @@ static void run_probes(struct health *h)
 
 	h->deadline_ns = start + c->timeout_ns;
 	for (uint64_t now = start; now < h->deadline_ns && !(h->attempts && is_done(h)); now = monotonic_ns()) {
-		command_allow_start(c, h->why);
+		command_allow_start(c, h->reason);
 		if (!h->healthy)
 			h->deadline_ns = start + c->timeout_ns;
 		if (now >= retry_ns && !h->healthy) {

@@ -120,12 +120,12 @@ static const struct wire_line *ask_at_most_once(struct command *c, struct reques
 
 	while (client_open(&c->client, deadline_ns)) {
 		if (!c->addresses || monotonic_ns() + PAUSE_NS >= deadline_ns)
-			command_no_answer(c, c->client.why);
+			command_no_answer(c);
 		link_sleep_until(monotonic_ns() + PAUSE_NS);
 	}
 	answer = client_try(&c->client, r, deadline_ns);
 	if (!answer)
-		command_no_answer(c, c->client.why);
+		command_no_answer(c);
 	buf_release(&r->members);
 	return answer;
 }

@@ -50,7 +50,7 @@ static void wait_for_leader(struct command *c)
 	do {
 		answer = client_ask(&c->client, &status, deadline_ns);
 		if (!answer)
-			command_no_answer(c, c->client.why);
+			command_no_answer(c);
 		if (client_is(answer, "status_ok") && client_field(answer, "leader").kind == WIRE_STRING)
 			return;
 	} while (pause_before(deadline_ns));

@@ -75,17 +75,22 @@ void command_put_invocation(struct buf *b, const char *servers)
 	buf_put_shell_word(b, servers);
 }
 
-void command_no_answer(const struct command *c, const char *why)
+void command_give_up(const struct command *c, const char *why, enum wire_reason reason)
 {
 	if (c->client.is_full)
 		die(EXIT_SYSTEM, "%s was refused, and did not happen: %s", c->name, c->client.answered);
-	if (why && client_is_full_error(why))
+	if (wire_reason_is_full(reason))
 		die(EXIT_SYSTEM, "%s did not succeed within %s: %s", c->name, c->timeout, why);
 	if (!c->addresses)
 		die(EXIT_SYSTEM, "no reply from 'stdin'%s%s", why ? ": " : "", why ? why : "");
 	(void)flush_answers();
 	command_warn_silence(c, why, "");
 	die_silently(EXIT_SYSTEM);
+}
+
+void command_no_answer(const struct command *c)
+{
+	command_give_up(c, c->client.why, client_why_reason(&c->client));
 }
 
 static void extend_default_timeout(struct command *c, uint64_t seconds)
@@ -104,9 +109,9 @@ void command_give_time(struct command *c, size_t request_bytes)
 	extend_default_timeout(c, LEAST_S + request_bytes / BYTES_A_SECOND);
 }
 
-void command_allow_start(struct command *c, const char *why)
+void command_allow_start(struct command *c, enum wire_reason reason)
 {
-	if (client_is_starting(why))
+	if (reason == REASON_STARTING)
 		extend_default_timeout(c, LEAST_S + WIRE_STARTING_S);
 }
 
@@ -120,7 +125,7 @@ const struct wire_line *command_ask(struct command *c, struct request *r)
 	answer = client_ask(&c->client, r, monotonic_ns() + c->timeout_ns);
 	buf_release(&r->members);
 	if (!answer)
-		command_no_answer(c, c->client.why);
+		command_no_answer(c);
 	return answer;
 }
 
@@ -160,7 +165,7 @@ uint64_t command_code(const struct command *c, const struct wire_line *answer, c
 
 	if (!client_error(answer, &code, text))
 		command_strange(c, answer);
-	if (code == WIRE_NOT_SUPPORTED && strstr(text, "select a node with --to"))
+	if (code == WIRE_NOT_SUPPORTED && wire_reason_of(answer) == REASON_UNROUTABLE)
 		snprintf(text + strlen(text), CLIENT_TEXT_BYTES - strlen(text), "; run 'kv --to GROUP %s%s%s'", c->name,
 			 c->sessions ? " --sessions" : "", c->operands ? " ..." : "");
 	return code;
@@ -178,17 +183,18 @@ void command_need_node(const struct command *c, const struct wire_line *answer)
 enum exit_status command_expect(const struct command *c, const struct wire_line *answer, const char *type)
 {
 	char text[CLIENT_TEXT_BYTES];
-	uint64_t code;
+	uint64_t code, lacking_version;
 
 	if (client_is_ok(answer, type))
 		return EXIT_DONE;
 	code = command_code(c, answer, text);
-	/* Only nodes of release 0.1.0 send this text. */
-	if (code == WIRE_MALFORMED && strstr(text, "an operation of 'txn' is no"))
+	/* A node that does not know an operation finds the request malformed. */
+	lacking_version = code == WIRE_MALFORMED ? wire_lacking_version(answer) : 0;
+	if (lacking_version == 2)
 		die(EXIT_USAGE, "cannot %s%s%s%s: node '%.*s' is too old for this request: upgrade it", c->name,
 		    c->about ? " '" : "", c->about ? c->about : "", c->about ? "'" : "", (int)answer->src.len,
 		    answer->src.p);
-	if (client_is_old_txn_refusal(answer))
+	if (lacking_version)
 		snprintf(text + strlen(text), sizeof(text) - strlen(text),
 			 "; node '%.*s' runs an older release without timers: upgrade it", (int)answer->src.len, answer->src.p);
 	if (code == WIRE_CRASH)

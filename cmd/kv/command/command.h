@@ -69,10 +69,14 @@ void command_give_time(struct command *, size_t request_bytes);
 const struct wire_line *command_ask(struct command *, struct request *);
 /* The same, but it returns only a successful reply, as command_require does. */
 const struct wire_line *command_call(struct command *, struct request *);
+/* Reports why the command's client has no final reply, and exits with status 4. */
 __attribute__((noreturn))
-void command_no_answer(const struct command *, const char *why);
-/* Extends a default timeout if the error `why` reports that a new cluster is postponed.  command_ask does not need it. */
-void command_allow_start(struct command *, const char *why);
+void command_no_answer(const struct command *);
+/* The same with another explanation, which may be NULL. */
+__attribute__((noreturn))
+void command_give_up(const struct command *, const char *why, enum wire_reason);
+/* Extends a default timeout if the reason is that a new cluster is postponed.  command_ask does not need it. */
+void command_allow_start(struct command *, enum wire_reason);
 /* Prints the message of command_no_answer, followed by the consequence, and returns. */
 void command_warn_silence(const struct command *, const char *why, const char *consequence);
 /* As exits_query, at the command's addresses. */

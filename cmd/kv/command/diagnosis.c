@@ -20,21 +20,18 @@ static bool knows_leader(struct client *probe)
 	return reply && client_field(reply, "leader").kind == WIRE_STRING;
 }
 
-static bool is_founding_refusal(const char *why)
-{
-	return why && strstr(why, WIRE_NO_FOUNDING);
-}
-
 /* A node holds other requests back while it waits for a leader, but it refuses a stale read immediately. */
 static bool refuses_founding(struct command *c, struct client *probe)
 {
 	struct request read = { .type = "read" };
 
 	buf_puts(&read.members, CLIENT_RING_PROBE);
-	if (!client_try(probe, &read, monotonic_ns() + PROBE_NS) && is_founding_refusal(probe->why))
+	if (!client_try(probe, &read, monotonic_ns() + PROBE_NS) && client_why_reason(probe) == REASON_DATA_ELSEWHERE) {
 		c->client.why = memcpy(c->client.answered, probe->answered, sizeof(probe->answered));
+		c->client.answered_reason = REASON_DATA_ELSEWHERE;
+	}
 	buf_release(&read.members);
-	return is_founding_refusal(c->client.why);
+	return client_why_reason(&c->client) == REASON_DATA_ELSEWHERE;
 }
 
 /* Returns how many nodes and peers netfault has, or SIZE_MAX. */
@@ -73,7 +70,7 @@ static void report(struct command *c, struct client *probe)
 	if (json_array_size(exits) && diagnosis.may_give_up && is_hopeless(c, probe, exits)) {
 		c->timeout = DELAY;
 		json_decref(exits);
-		command_no_answer(c, c->client.why);
+		command_no_answer(c);
 	}
 	if (json_array_size(exits) || probe->connect_error) {
 		command_explain_silence(c, probe->connect_error, &cause);

@@ -100,7 +100,7 @@ void shards_explain(struct buf *why, const char *group, const struct wire_line *
 	char text[CLIENT_TEXT_BYTES] = "unexpected reply";
 	uint64_t code;
 
-	if (client_error(refusal, &code, text) && strstr(text, "the request needs "))
+	if (client_error(refusal, &code, text) && wire_reason_of(refusal) == REASON_MISSING_NEEDS)
 		buf_printf(why, "group '%s' does not serve all its keys, because a move is running or was interrupted", group);
 	else
 		buf_printf(why, "group '%s' is unavailable: %s", group, text);

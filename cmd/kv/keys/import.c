@@ -84,7 +84,7 @@ static void give_up(const struct import *im, const char *why)
 	     (uintmax_t)im->last[(im->sent - 1) % PIPELINE_MAX]);
 	if (why)
 		die(EXIT_SYSTEM, "import stopped: %s", why);
-	command_no_answer(im->command, im->command->client.why);
+	command_no_answer(im->command);
 }
 
 /* Takes the reply to the oldest request, and reports a refusal. */

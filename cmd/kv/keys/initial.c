@@ -107,7 +107,7 @@ static uint64_t next_index(struct watch_stream *w)
 
 	w->index = 0;
 	if (!watch_stream_start(w, monotonic_ns() + c->timeout_ns))
-		command_no_answer(c, c->client.why);
+		command_no_answer(c);
 	need_index(w);
 	watch_stream_suspend(w);
 	next = w->index;

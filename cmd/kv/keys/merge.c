@@ -139,7 +139,7 @@ static void receive(struct merge *m)
 		die(EXIT_SYSTEM, "%s is incomplete: no reply from group '%s' within %s", m->command->name, s->shard->group,
 		    m->command->timeout);
 	if (!reply)
-		command_no_answer(m->command, m->command->client.why);
+		command_no_answer(m->command);
 	if (m->obstacle.len)
 		return;
 	if (shards_is_unavailable(reply))

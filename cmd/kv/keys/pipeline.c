@@ -178,6 +178,7 @@ static bool is_inconclusive(struct client *client, const struct pending *q, uint
 									  : !client_may_ask_again(code))
 		return false;
 	client->why = memcpy(client->answered, text, sizeof(text));
+	client->answered_reason = wire_reason_of(answer);
 	return true;
 }
 
@@ -193,7 +194,7 @@ static void count_refusal(struct pipeline *p, struct pending *q, uint64_t id, co
 		return;
 	if (q->refusals < q->tries && id == q->request.first_id + q->refusals % (TRIES - 1)) {
 		q->refusals++;
-		q->is_full = client_is_full_error(p->client->answered);
+		q->is_full = wire_reason_is_full(p->client->answered_reason);
 		if (q->is_full)
 			memcpy(p->refusal, p->client->answered, sizeof(p->refusal));
 	}
@@ -351,6 +352,6 @@ const struct wire_line *pipeline_must_receive(struct pipeline *p)
 	const struct wire_line *answer = pipeline_receive(p);
 
 	if (!answer)
-		command_no_answer(p->command, p->client->why);
+		command_no_answer(p->command);
 	return answer;
 }

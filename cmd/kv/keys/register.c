@@ -29,7 +29,7 @@ static const struct wire_line *call_at_most_once(struct command *c, struct reque
 		if (may_have_run && c->client.why)
 			die(EXIT_SYSTEM, "change '%s' may or may not have taken effect: %s", c->about, c->client.why);
 		if (may_have_run || link_is_gone(&c->client.link) || monotonic_ns() + PAUSE_NS >= deadline_ns)
-			command_no_answer(c, c->client.why);
+			command_no_answer(c);
 		/* Another address may lead to a healthier node. */
 		if (c->client.link.addresses > 1)
 			link_close(&c->client.link);

@@ -26,10 +26,7 @@ struct split {
 
 bool split_is_needed(const struct wire_line *reply)
 {
-	char text[CLIENT_TEXT_BYTES];
-	uint64_t code;
-
-	return client_error(reply, &code, text) && code == WIRE_ABORT && strstr(text, "the keys have several owners") == text;
+	return wire_reason_of(reply) == REASON_SEVERAL_OWNERS;
 }
 
 static void fail(struct split *s, enum exit_status status, const char *why)
@@ -47,7 +44,7 @@ static void fail_with_reply(struct split *s, const struct wire_line *reply)
 		s->result.status = command_exit(command_code(s->command, reply, s->result.why));
 		return;
 	}
-	if (why && strstr(why, "the request needs "))
+	if (client_why_reason(&s->command->client) == REASON_MISSING_NEEDS)
 		why = "a move is running or was interrupted";
 	s->result.status = EXIT_SYSTEM;
 	snprintf(s->result.why, sizeof(s->result.why), "a group was unavailable for %s: %.400s", s->command->timeout, why ? why : "no reply");

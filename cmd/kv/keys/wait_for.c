@@ -79,7 +79,7 @@ static void die_too_late(const struct command *c, const struct watch_stream *w)
 	};
 
 	if (!w->node[0])
-		command_no_answer(c, c->client.why);
+		command_no_answer(c);
 	die(EXIT_SYSTEM, "timed out after %s waiting for '%s' to %s", c->timeout, c->about, awaited[what_of(c)]);
 }
 

@@ -146,7 +146,7 @@ void command_watch(struct command *c)
 	w.reader = STDOUT_FILENO;
 	set_up_output();
 	if (!watch_stream_start(&w, monotonic_ns() + c->timeout_ns))
-		command_no_answer(c, c->client.why);
+		command_no_answer(c);
 	if (c->initial)
 		initial_keys(&w, prefix, report);
 	while (watch_stream_next(&w, &event, UINT64_MAX))

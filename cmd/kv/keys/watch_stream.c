@@ -290,7 +290,7 @@ static void back_off(struct watch_stream *w)
 	uint64_t now = monotonic_ns();
 
 	if (link_is_gone(&c->client.link))
-		command_no_answer(c, c->client.why);
+		command_no_answer(c);
 	retry_fail(&w->retry, true);
 	retry_end(&w->retry, &c->client.link);
 	if (!w->since_ns)
@@ -378,10 +378,7 @@ static bool handle_event(struct watch_stream *w, const struct wire_line *line, s
  */
 static bool is_node_busy(struct watch_stream *w, const struct wire_line *answer)
 {
-	char text[CLIENT_TEXT_BYTES];
-	uint64_t code;
-
-	return client_error(answer, &code, text) && code == WIRE_UNAVAILABLE && strstr(text, WIRE_BUSY) && ++w->refusals <= REFUSALS_MAX;
+	return wire_reason_of(answer) == REASON_BUSY && ++w->refusals <= REFUSALS_MAX;
 }
 
 /* A renewal's reply confirms that the node has sent all events before its index. */

@@ -186,12 +186,14 @@ static void refuse(struct lease *l, uint64_t code, const char *text)
 {
 	l->state = LEASE_REFUSED;
 	l->code = code;
+	l->reason = REASON_NONE;
 	snprintf(l->text, sizeof(l->text), "%s", text);
 }
 
 static void take_error(struct lease *l, const struct command *c, const struct wire_line *line)
 {
 	l->code = command_code(c, line, l->text);
+	l->reason = wire_reason_of(line);
 	if (l->state == LEASE_ASKED && l->code == WIRE_CRASH) {
 		/* The session is forgotten.  A second try cannot begin a second lease, as it has the same name. */
 		client_new_session(l->client);

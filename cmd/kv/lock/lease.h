@@ -28,6 +28,7 @@ struct lease {
 	uint64_t id;                    /* 0: not known yet */
 	uint64_t token;                 /* the fencing token, while the lock is held */
 	uint64_t code;
+	enum wire_reason reason;
 	char text[CLIENT_TEXT_BYTES];
 	struct retry retry;             /* call lease_go_on at its due_ns */
 

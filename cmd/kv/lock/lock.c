@@ -16,12 +16,9 @@
 
 /* Prints the error and exits. */
 __attribute__((noreturn))
-static void refuse(const struct command *c, uint64_t code, const char *text)
+static void refuse(const struct command *c, uint64_t code, enum wire_reason reason, const char *text)
 {
-	/* Only a node of an older release replies with this text. */
-	bool too_old = code == WIRE_NOT_SUPPORTED && !strcmp(text, "no such request");
-
-	warn("cannot %s '%s': %s%s", c->name, c->about, text, too_old ? ": upgrade all nodes first" : "");
+	warn("cannot %s '%s': %s%s", c->name, c->about, text, reason == REASON_UNKNOWN_TYPE ? ": upgrade all nodes first" : "");
 	finish(command_exit(code));
 }
 
@@ -32,7 +29,7 @@ static void ask(struct command *c, struct request *r)
 	uint64_t id;
 
 	if (!client_is_ok(answer, r->type))
-		refuse(c, command_code(c, answer, text), text);
+		refuse(c, command_code(c, answer, text), wire_reason_of(answer), text);
 	if (c->index && client_number(answer, "index", &id))
 		printf("%ju\n", (uintmax_t)id);
 }
@@ -188,13 +185,14 @@ static void check_silence(struct holding *h)
 {
 	const struct lease *l = &h->lease;
 	const char *why = *l->text ? l->text : l->client->why;
+	enum wire_reason reason = *l->text ? l->reason : client_why_reason(l->client);
 	uint64_t now = run_now_ns();
 
-	command_allow_start(h->c, why);
+	command_allow_start(h->c, reason);
 	if (!l->first_ns || now < l->first_ns + h->c->timeout_ns)
 		return;
 	if ((l->state == LEASE_ASKED && !h->elect) || (l->state != LEASE_WAITS && now >= h->limit_ns))
-		command_no_answer(h->c, why);
+		command_give_up(h->c, why, reason);
 	if (l->first_ns != h->told_ns)
 		command_warn_silence(h->c, why, "; retrying");
 	h->told_ns = l->first_ns;
@@ -242,20 +240,21 @@ static void prepare(struct holding *h)
 	struct lease *l = &h->lease;
 	bool replied = min_hold_step(&h->min_hold, h->c, l);
 	const char *why = l->client->why;
+	enum wire_reason reason = client_why_reason(l->client);
 	const uint64_t poll_ns = 100 * MS_NS;
 	struct lease refused = *l;
 
 	h->held_ns = UINT64_MAX;
 	if (l->state == LEASE_REFUSED && l->code != WIRE_PRECONDITION) {
 		release(h);
-		refuse(h->c, refused.code, refused.text);
+		refuse(h->c, refused.code, refused.reason, refused.text);
 	}
 	if (replied && !*h->min_hold.blocker)
 		return;
 	if (run_now_ns() >= h->limit_ns) {
 		release(h);
 		if (!replied)
-			command_no_answer(h->c, why);
+			command_give_up(h->c, why, reason);
 		exit_held(h->c, h->min_hold.blocker);
 	}
 	run_wait(-1, earlier(earlier(run_now_ns() + poll_ns, h->limit_ns), l->retry.due_ns));
@@ -284,7 +283,7 @@ static void acquire(struct holding *h)
 			continue;
 		}
 		if (l->state == LEASE_REFUSED && l->code != WIRE_NO_KEY && l->code != WIRE_PRECONDITION)
-			refuse(h->c, l->code, l->text);
+			refuse(h->c, l->code, l->reason, l->text);
 		check_slow_replies(h);
 		if (l->state == LEASE_REFUSED)
 			begin(h);       /* it has ended, perhaps while kv was stopped: join the queue again */

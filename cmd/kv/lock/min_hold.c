@@ -90,6 +90,7 @@ static bool place(struct min_hold *m, struct command *c, struct lease *l)
 	} else {
 		l->state = LEASE_REFUSED;
 		l->code = command_code(c, reply, l->text);
+		l->reason = wire_reason_of(reply);
 		/* With --else, a shard router passes the leases on, but it refuses the key. */
 		if (!queues && l->code == WIRE_ABORT && !client_is_direct(&c->client) && *c->client.ring)
 			snprintf(l->text, sizeof(l->text), "behind a shard router, --min-hold needs --to GROUP");

@@ -12,7 +12,6 @@
 #define ANSWER_DELETE_OK "\"type\":\"delete_ok\""
 #define ANSWER_NO_KEY "\"type\":\"error\",\"code\":20,\"text\":\"key does not exist\""
 #define ANSWER_NO_LEASE "there is no such lease"
-#define ANSWER_LOCK "the key is a lock"
 
 #define answer_constant(answer, text) buf_add(answer, text, sizeof(text) - 1)
 
@@ -21,12 +20,16 @@ static inline void answer_text(struct buf *answer, struct wire_text text)
 	buf_add(answer, text.p, text.len);
 }
 
+/* A reply that a session stores must have no reason: it is part of the state, which nodes of older releases share. */
+static inline void answer_failure(struct buf *answer, struct wire_failure failure)
+{
+	answer_constant(answer, "\"type\":\"error\"");
+	wire_put_failure(answer, failure);
+}
+
 static inline void answer_error(struct buf *answer, enum wire_code code, const char *text)
 {
-	answer_constant(answer, "\"type\":\"error\",\"code\":");
-	buf_u64(answer, (uint64_t)code);
-	answer_constant(answer, ",\"text\":");
-	wire_put_string(answer, text, strlen(text));
+	answer_failure(answer, (struct wire_failure){ code, REASON_NONE, text });
 }
 
 enum { ANSWER_SHOWN_BYTES = 40 };

@@ -18,6 +18,7 @@
 #define JSON_WIRE_H
 
 #include "lib/base/buf.h"
+#include "lib/base/json/reason.h"
 #include "lib/base/json/cursor.h"
 #include "lib/base/json/scan.h"
 #include "lib/base/json/value.h"
@@ -45,21 +46,15 @@ enum wire_code {
 	WIRE_FORBIDDEN = 40,
 };
 
-/* How the text of error 11 begins if a node lacks disk space, or memory. */
-#define WIRE_DISK_FULL "disk full: "
-#define WIRE_MEMORY_FULL "out of memory: "
-/* How it begins if a new cluster is postponed for at most WIRE_STARTING_S. */
-#define WIRE_STARTING "starting: "
+/* The content of an error reply. */
+struct wire_failure {
+	enum wire_code code;
+	enum wire_reason reason;
+	const char *text;
+};
+
+/* REASON_STARTING lasts at most this long. */
 #define WIRE_STARTING_S 10
-/* What it contains if no cluster is started, because another node holds data. */
-#define WIRE_NO_FOUNDING "does not start a new cluster"
-/* What the text of error 11 contains if a member lacks a feature, or if its version is not known. */
-#define WIRE_OUTDATED "' is not supported by node '"
-#define WIRE_MAYBE_OUTDATED "' requires every node to be upgraded"
-/* The name of such a feature. */
-#define WIRE_LONG_TTL "ttl of more than ten years"
-/* Error 11 contains this if a queue of the node is full. */
-#define WIRE_BUSY " are pending on this node"
 
 /* The longest time to live of a key: 36525 days, which cover any 100 years. */
 #define WIRE_TTL_MS_MAX UINT64_C(3155760000000)
@@ -156,6 +151,10 @@ void wire_reply(struct buf *, struct wire_text src, struct wire_text dest, struc
 /* A whole error line; in_reply_to is the request's msg_id as it stood. */
 void wire_error(struct buf *, const char *src, struct wire_text dest, struct wire_text msg_id, enum wire_code,
 		const char *text);
+/* The same with a reason. */
+void wire_refuse(struct buf *, const char *src, struct wire_text dest, struct wire_text msg_id, struct wire_failure);
+/* Appends the fields `code`, `text` and any `reason`, each after a comma. */
+void wire_put_failure(struct buf *, struct wire_failure);
 
 /* The usual text of a code, as `key does not exist`. */
 const char *wire_code_text(enum wire_code);

@@ -106,8 +106,17 @@ void wire_reply(struct buf *b, struct wire_text src, struct wire_text dest, stru
 	b->len = (size_t)(out - b->at);
 }
 
-void wire_error(struct buf *b, const char *src, struct wire_text dest, struct wire_text msg_id, enum wire_code code,
-		const char *text)
+void wire_put_failure(struct buf *b, struct wire_failure failure)
+{
+	buf_puts(b, ",\"code\":");
+	buf_u64(b, (uint64_t)failure.code);
+	buf_puts(b, ",\"text\":");
+	wire_put_string(b, failure.text, strlen(failure.text));
+	if (failure.reason != REASON_NONE)
+		buf_printf(b, ",\"reason\":\"%s\"", wire_reason_name(failure.reason));
+}
+
+void wire_refuse(struct buf *b, const char *src, struct wire_text dest, struct wire_text msg_id, struct wire_failure failure)
 {
 	wire_begin(b, src, strlen(src), dest.p, dest.len);
 	buf_puts(b, "\"type\":\"error\"");
@@ -115,11 +124,14 @@ void wire_error(struct buf *b, const char *src, struct wire_text dest, struct wi
 		buf_puts(b, ",\"in_reply_to\":");
 		buf_add(b, msg_id.p, msg_id.len);
 	}
-	buf_puts(b, ",\"code\":");
-	buf_u64(b, (uint64_t)code);
-	buf_puts(b, ",\"text\":");
-	wire_put_string(b, text, strlen(text));
+	wire_put_failure(b, failure);
 	wire_end(b);
+}
+
+void wire_error(struct buf *b, const char *src, struct wire_text dest, struct wire_text msg_id, enum wire_code code,
+		const char *text)
+{
+	wire_refuse(b, src, dest, msg_id, (struct wire_failure){ code, REASON_NONE, text });
 }
 
 const char *wire_code_text(enum wire_code code)

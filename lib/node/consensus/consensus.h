@@ -253,8 +253,8 @@ bool consensus_postpones_founding(const struct consensus *);
 uint64_t consensus_founding_deadline(const struct consensus *);
 /* Call it in each turn.  Logs that another node's data prevents the founding. */
 void consensus_watch_founding(struct consensus *);
-/* Returns why this node has no cluster, or NULL if no special cause is known.  The text is valid until the next call. */
-const char *consensus_founding_obstacle(struct consensus *);
+/* Returns why this node has no cluster, as error 11.  The text is NULL without a special cause, and valid until the next call. */
+struct wire_failure consensus_founding_obstacle(struct consensus *);
 /* True if this node is empty, and another one is known to hold data. */
 bool consensus_knows_of_data(const struct consensus *);
 /* An outsider was started beside a cluster that it is not a member of.  It is one until it receives entries. */

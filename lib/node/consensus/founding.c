@@ -126,7 +126,7 @@ static void explain_data(const struct consensus *c, struct buf *text)
 }
 
 /* Appends nothing if all initial members have replied, and no other node is awaited. */
-static void explain_wait(const struct consensus *c, struct buf *text)
+static enum wire_reason explain_wait(const struct consensus *c, struct buf *text)
 {
 	uint32_t silent = 0;
 	bool can_found;
@@ -137,27 +137,32 @@ static void explain_wait(const struct consensus *c, struct buf *text)
 	if (can_found && awaits_sibling(c)) {
 		buf_printf(text, WIRE_STARTING "a new cluster waits up to %d s for '%s', which may hold data",
 			   WIRE_STARTING_S, c->founding.starting.member[0].name);
-		return;
+		return REASON_STARTING;
 	}
 	if (silent)
 		buf_printf(text, "node '%s' is empty, and waits for a reply from ", c->env->id);
 	for (uint32_t i = 0; i < silent; i++)
 		buf_printf(text, "%s'%s'", i ? ", " : "", c->protocol->unheard(c->driver, i));
+	return REASON_NO_QUORUM;
 }
 
-const char *consensus_founding_obstacle(struct consensus *c)
+struct wire_failure consensus_founding_obstacle(struct consensus *c)
 {
 	struct buf *text = &c->founding.text;
+	enum wire_reason reason = REASON_NONE;
 
 	text->len = 0;
-	if (consensus_is_outsider(c))
+	if (consensus_is_outsider(c)) {
 		explain_outsider(c, text);
-	else if (data_holder(c))
+		reason = REASON_NOT_MEMBER;
+	} else if (data_holder(c)) {
 		explain_data(c, text);
-	else if (consensus_is_empty(c))
-		explain_wait(c, text);
+		reason = REASON_DATA_ELSEWHERE;
+	} else if (consensus_is_empty(c)) {
+		reason = explain_wait(c, text);
+	}
 	buf_putc(text, '\0');
-	return *text->at ? text->at : NULL;
+	return (struct wire_failure){ WIRE_UNAVAILABLE, reason, *text->at ? text->at : NULL };
 }
 
 /* A node that replaces a lost directory also has peers with data.  It learns their id long before this warning is due. */
@@ -169,7 +174,7 @@ void consensus_watch_founding(struct consensus *c)
 	    c->env->now_ns - c->started_ns < FOUNDING_WARNING_NS || !count_members(c))
 		return;
 	f->logged_data = true;
-	warn("%s", consensus_founding_obstacle(c));
+	warn("%s", consensus_founding_obstacle(c).text);
 }
 
 void consensus_set_outsider(struct consensus *c)
@@ -177,7 +182,7 @@ void consensus_set_outsider(struct consensus *c)
 	if (c->founding.was_outsider || storage_last_index(c->storage))
 		return;
 	c->founding.was_outsider = true;
-	warn("%s", consensus_founding_obstacle(c));
+	warn("%s", consensus_founding_obstacle(c).text);
 }
 
 /* --- Messages --- */

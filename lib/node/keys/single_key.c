@@ -90,7 +90,7 @@ static bool is_lock(const struct record *r, struct buf *answer)
 {
 	if (!r || !r->lock)
 		return false;
-	answer_error(answer, WIRE_ABORT, ANSWER_LOCK);
+	answer_error(answer, WIRE_ABORT, WIRE_KEY_IS_LOCK);
 	return true;
 }
 

@@ -117,7 +117,7 @@ static bool refuse_lock(struct txn *txn, const struct op *op)
 	struct buf why = { 0 };
 
 	answer_shown(&why, op->json);
-	buf_puts(&why, ": " ANSWER_LOCK);
+	buf_puts(&why, ": " WIRE_KEY_IS_LOCK);
 	buf_putc(&why, '\0');
 	(void)refuse(txn, why.at);
 	buf_release(&why);

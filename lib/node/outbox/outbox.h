@@ -117,6 +117,10 @@ uint64_t outbox_arrived_ns(const struct outbox *, const char *peer, enum lane);
  */
 void outbox_reply(struct outbox *, const struct origin *, struct wire_text fields);
 void outbox_reply_error(struct outbox *, const struct origin *, enum wire_code, const char *text);
+/* Error 11 with a reason. */
+void outbox_reply_unavailable(struct outbox *, const struct origin *, enum wire_reason, const char *text);
+/* Any error.  Unless `field` is NULL, the reply also has that field with the number. */
+void outbox_reply_failure(struct outbox *, const struct origin *, struct wire_failure, const char *field, uint64_t number);
 /* As outbox_begin and outbox_end, for a line to a client.  The second returns its length, or 0 if it was dropped. */
 struct buf *outbox_begin_to_client(struct outbox *, struct wire_text client);
 size_t outbox_end_to_client(struct outbox *);

@@ -304,7 +304,8 @@ static void advance_snapshot(struct requests *r, struct waiting *w)
 	else if (apply_snapshot_is_ready(r->apply, number_of(w)))
 		wait_reply(r, w, wire_text_of(kinds[ADMIN_SNAPSHOT].reply));
 	else if (space_snapshot_is_blocked(r->space) && !apply_snapshot_status(r->apply).receiving)
-		wait_fail(r, w, WIRE_UNAVAILABLE, WIRE_DISK_FULL "this node has no room for a snapshot");
+		wait_fail_with(r, w, (struct wire_failure){ WIRE_UNAVAILABLE, REASON_DISK_FULL,
+							    WIRE_DISK_FULL "this node has no room for a snapshot" });
 }
 
 /* --- Receiving --- */
@@ -376,8 +377,8 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 	if (kind == ADMIN_KINDS)
 		return false;
 	if (r->admin->queue.count >= NODE_CHANGES_MAX)
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE,
-				   "too many admin requests are pending on this node: the limit is 1000");
+		outbox_reply_unavailable(r->outbox, from, REASON_BUSY,
+					 "too many admin requests are pending on this node: the limit is 1000");
 	else if (kind == ADMIN_SNAPSHOT)
 		receive_snapshot(r, from, body);
 	else

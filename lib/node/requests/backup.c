@@ -246,7 +246,7 @@ static void start_stale(struct requests *r, const struct origin *from, struct wi
 	else if (*r->view->leader)
 		read_barrier(r, WAIT_CLASS_backups, from, body);
 	else
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, refusal);
+		outbox_reply_unavailable(r->outbox, from, REASON_NO_LEADER, refusal);
 }
 
 static void continue_backup(struct requests *r, const struct origin *from, uint64_t number, uint64_t offset)
@@ -308,8 +308,8 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 		copy_bytes = apply_state_bytes(r->apply);
 	}
 	if (copy_bytes > room) {
-		outbox_reply_error(r->outbox, &to, WIRE_UNAVAILABLE,
-				   WIRE_DISK_FULL "the snapshot fits neither on the disk nor in memory; add space");
+		outbox_reply_unavailable(r->outbox, &to, REASON_DISK_FULL,
+					 WIRE_DISK_FULL "the snapshot fits neither on the disk nor in memory; add space");
 		return true;
 	}
 	if (!make_room(r, room - copy_bytes) || !fetch_protocol_state(r, w, NULL) || !apply_open_snapshot(r->apply, &index, &fd))
@@ -369,8 +369,8 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 	else if (field[BACKUP].kind != WIRE_ABSENT)
 		continue_backup(r, from, number, offset);
 	else if (r->backups->queue.count >= NODE_CHANGES_MAX)
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE,
-				   "too many backup requests are pending on this node: the limit is 1000");
+		outbox_reply_unavailable(r->outbox, from, REASON_BUSY,
+					 "too many backup requests are pending on this node: the limit is 1000");
 	else if (wire_true(&field[STALE]))
 		start_stale(r, from, body);
 	else

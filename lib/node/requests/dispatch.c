@@ -66,7 +66,7 @@ static void forward_unless_full(struct requests *r, const struct origin *from, s
 	if (from->forward || from->keep || outbox_forward_excess(r->outbox, r->view->leader) <= tolerated)
 		forward_request(r, from, body);
 	else
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "too many requests" WIRE_BUSY ": its link to the leader is full");
+		outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "too many requests" WIRE_BUSY ": its link to the leader is full");
 }
 
 /* Forwards a write to the leader, or holds it at a leader that cannot propose it yet. */
@@ -123,13 +123,14 @@ static bool claim_memory(struct requests *r, const struct origin *from, struct w
 {
 	enum space_verdict verdict = space_claim(r->space, write_batch(r), body);
 	struct buf text = { 0 };
+	enum wire_reason reason;
 
 	if (verdict == SPACE_WAIT)
 		defer_write(r, from, body);
 	if (verdict != SPACE_REFUSE)
 		return verdict == SPACE_ACCEPT;
-	space_put_refusal(r->space, (struct space_write){ .len = body.len, .grows = true }, &text);
-	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, text.at);
+	reason = space_put_refusal(r->space, (struct space_write){ .len = body.len, .grows = true }, &text);
+	outbox_reply_unavailable(r->outbox, from, reason, text.at);
 	buf_release(&text);
 	return false;
 }
@@ -141,7 +142,7 @@ static bool refuse_if_too_large(struct requests *r, const struct origin *from, s
 	if (space_request_fits(r->space, body))
 		return false;
 	space_put_request_refusal(r->space, &text);
-	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, text.at);
+	outbox_reply_unavailable(r->outbox, from, REASON_MEMORY_FULL, text.at);
 	buf_release(&text);
 	return true;
 }
@@ -193,7 +194,8 @@ static void dispatch_to_class(struct requests *r, const struct origin *from, str
 	else if (wire_text_is(type, "propose") || wire_text_is(type, "change"))
 		outbox_reply_error(r->outbox, &admin, WIRE_NOT_SUPPORTED, "registers need paxos-node, and this is raft-node");
 	else
-		outbox_reply_error(r->outbox, &admin, WIRE_NOT_SUPPORTED, "no such request");
+		outbox_reply_failure(r->outbox, &admin, (struct wire_failure){ WIRE_NOT_SUPPORTED, REASON_UNKNOWN_TYPE, WIRE_UNKNOWN_TYPE },
+				     NULL, 0);
 }
 
 void requests_receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body,

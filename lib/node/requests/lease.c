@@ -256,8 +256,8 @@ static void expire(struct requests *r)
 	struct lease_timers *l = r->lease_timers;
 	struct waiting *w;
 
-	wait_fail_overdue(r, &l->keeps, WIRE_UNAVAILABLE,
-			  "timed out waiting for a quorum to confirm this node's leadership");
+	wait_fail_overdue(r, &l->keeps, (struct wire_failure){
+		WIRE_UNAVAILABLE, REASON_NO_QUORUM, "timed out waiting for a quorum to confirm this node's leadership" });
 	while ((w = queue_front(&l->keeps)) && w->done) {
 		queue_pop(&l->keeps);
 		l->round_keeps -= l->round_keeps > 0;

@@ -209,7 +209,7 @@ static void close_class(struct requests *r)
 
 static void expire(struct requests *r)
 {
-	wait_fail_overdue(r, &r->protocol_requests->queue, WIRE_TIMEOUT, ERROR_NO_RESULT);
+	wait_fail_overdue(r, &r->protocol_requests->queue, (struct wire_failure){ WIRE_TIMEOUT, REASON_NONE, ERROR_NO_RESULT });
 	pop_done(r, NULL);
 }
 

@@ -79,7 +79,7 @@ static void run_read(struct requests *r, const struct origin *from, struct wire_
 bool read_stale(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	struct wire_value field[2];
-	const char *refusal = NULL;
+	struct wire_failure refusal = { WIRE_UNAVAILABLE, REASON_NO_LEADER, NULL };
 
 	wire_body(WIRE_NAMES("stale", "stamp"), body, field);
 	if (!wire_true(&field[0]))
@@ -88,12 +88,12 @@ bool read_stale(struct requests *r, const struct origin *from, struct wire_text 
 	if (!wire_true(&field[1]) && consensus_may_lack_data(r->consensus))
 		refusal = consensus_founding_obstacle(r->consensus);
 	else if (!wire_true(&field[1]) && (r->env->is_rejoining || !consensus_started_empty(r->consensus)))
-		refusal = consensus_stale_refusal(r->consensus, apply_index(r->apply));
+		refusal.text = consensus_stale_refusal(r->consensus, apply_index(r->apply));
 	/* With a leader, the read can wait as a linearizable one. */
-	if (refusal && *r->view->leader)
+	if (refusal.text && *r->view->leader)
 		return false;
-	if (refusal) {
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, refusal);
+	if (refusal.text) {
+		outbox_reply_failure(r->outbox, from, refusal, NULL, 0);
 		return true;
 	}
 	r->env->counters->stale_reads++;
@@ -403,7 +403,8 @@ static void expire(struct requests *r)
 	struct waiting *w;
 	size_t i = 0;
 
-	wait_fail_overdue(r, &reads->queue, WIRE_UNAVAILABLE, "timed out waiting for a leader to confirm the read");
+	wait_fail_overdue(r, &reads->queue, (struct wire_failure){
+		WIRE_UNAVAILABLE, *r->view->leader ? REASON_NO_QUORUM : REASON_NO_LEADER, "timed out waiting for a leader to confirm the read" });
 	/* The front of the queue belongs to the first batch that is not empty. */
 	while ((w = queue_front(&reads->queue)) && w->done) {
 		while (i < reads->batches && !reads->batch[i].count)

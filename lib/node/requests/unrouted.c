@@ -164,7 +164,9 @@ static void expire(struct requests *r)
 	if (r->view->leads)
 		why = space_is_freeing(r->space) || reply_drop_is_running(r) ? "the leader is freeing disk space" :
 			"the leader cannot accept writes now";
-	wait_expire(r, &r->unrouted->queue, WIRE_UNAVAILABLE, why);
+	wait_fail_overdue(r, &r->unrouted->queue,
+			  (struct wire_failure){ WIRE_UNAVAILABLE, r->view->leads ? REASON_NONE : REASON_NO_LEADER, why });
+	queue_pop_done(&r->unrouted->queue);
 }
 
 const struct wait_class unrouted_class = {

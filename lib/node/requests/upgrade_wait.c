@@ -76,16 +76,18 @@ static uint64_t patience_ns(const struct requests *r)
 	return r->env->now_ns < r->upgrade_wait->silent_until_ns ? 0 : poll_ns(r);
 }
 
-static void refuse(struct requests *r, const struct origin *from, struct wire_text body, const char *name, bool replied)
+static void refuse(struct requests *r, const struct origin *from, struct wire_text body, uint8_t version, const char *name,
+		   bool replied)
 {
 	char why[WHY_BYTES];
+	struct wire_failure failure = { WIRE_UNAVAILABLE, replied ? REASON_NODE_OUTDATED : REASON_VERSION_UNKNOWN, why };
 	struct wire_text what = apply_newest_feature(r->apply, body);
 
 	snprintf(why, sizeof(why),
 		 replied ? "'%.*s" WIRE_OUTDATED "%s': upgrade that node" :
 		 "'%.*s" WIRE_MAYBE_OUTDATED ", and node '%s' is not responding",
 		 (int)what.len, what.p, name);
-	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, why);
+	outbox_reply_failure(r->outbox, from, failure, "needs_version", version);
 }
 
 /* This node found the request valid, so "not supported" (10) or "malformed" (12) means an older leader. */
@@ -104,7 +106,7 @@ bool upgrade_wait_explain_refusal(struct requests *r, const struct origin *from,
 	class = apply_classify(r->apply, (struct wire_text){ type.json.p + 1, type.json.len - 2 }, request, NULL, NULL, &fault);
 	if (class.version < 2)
 		return false;
-	refuse(r, from, request, r->view->leader, true);
+	refuse(r, from, request, class.version, r->view->leader, true);
 	return true;
 }
 
@@ -123,7 +125,7 @@ static void refuse_for(struct requests *r, const struct waiting *first, const st
 
 		if (w->done || w->version < first->version)
 			continue;
-		refuse(r, &from, waiting_body(w), outdated->name, replied);
+		refuse(r, &from, waiting_body(w), w->version, outdated->name, replied);
 		w->done = true;
 	}
 	unrouted_requeue(r, queue);

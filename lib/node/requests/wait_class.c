@@ -13,20 +13,24 @@ void wait_reply(struct requests *r, struct waiting *w, struct wire_text fields)
 	w->done = true;
 }
 
-void wait_fail(struct requests *r, struct waiting *w, enum wire_code code, const char *text)
+void wait_fail_with(struct requests *r, struct waiting *w, struct wire_failure failure)
 {
 	struct origin to = waiting_origin(w);
 
 	assert(!w->done);
-	outbox_reply_error(r->outbox, &to, code, text);
+	outbox_reply_failure(r->outbox, &to, failure, NULL, 0);
 	w->done = true;
+}
+
+void wait_fail(struct requests *r, struct waiting *w, enum wire_code code, const char *text)
+{
+	wait_fail_with(r, w, (struct wire_failure){ code, REASON_NONE, text });
 }
 
 struct timeout_error {
 	struct requests *requests;
 	size_t class;
-	enum wire_code code;
-	const char *text;
+	struct wire_failure failure;
 };
 
 static void fail_overdue(void *ctx, struct waiting *w)
@@ -36,28 +40,31 @@ static void fail_overdue(void *ctx, struct waiting *w)
 	const struct wait_class *class = r->class[error->class];
 	uint64_t progress_ns = class->progress ? class->progress(r, w) : 0;
 	uint64_t due_ns = progress_ns + r->env->options->request_timeout_ns;
-	const char *obstacle;
+	struct wire_failure failure;
 
 	if (due_ns > r->env->now_ns) {
 		queue_postpone(r->queue[error->class], w, due_ns);
 		return;
 	}
-	obstacle = consensus_founding_obstacle(r->consensus);
-	wait_fail(r, w, w->sent ? WIRE_TIMEOUT : error->code, obstacle ? obstacle : error->text);
+	failure = consensus_founding_obstacle(r->consensus);
+	if (!failure.text)
+		failure = error->failure;
+	failure.code = w->sent ? WIRE_TIMEOUT : error->failure.code;
+	wait_fail_with(r, w, failure);
 }
 
-void wait_fail_overdue(struct requests *r, struct queue *queue, enum wire_code code, const char *text)
+void wait_fail_overdue(struct requests *r, struct queue *queue, struct wire_failure failure)
 {
 	size_t class = 0;
 
 	while (r->queue[class] != queue)
 		class++;
-	queue_expire(queue, r->env->now_ns, fail_overdue, &(struct timeout_error){ r, class, code, text });
+	queue_expire(queue, r->env->now_ns, fail_overdue, &(struct timeout_error){ r, class, failure });
 }
 
 void wait_expire(struct requests *r, struct queue *queue, enum wire_code code, const char *text)
 {
-	wait_fail_overdue(r, queue, code, text);
+	wait_fail_overdue(r, queue, (struct wire_failure){ code, REASON_NONE, text });
 	queue_pop_done(queue);
 }
 
@@ -76,7 +83,7 @@ void wait_refuse_too_many(struct requests *r, const struct origin *from, const c
 
 	snprintf(text, sizeof(text), "too many %s" WIRE_BUSY ": the limits are %zu requests and %.4g MiB", kind,
 		 count_max, (double)r->limit.load.bytes / (1 << 20));
-	outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, text);
+	outbox_reply_unavailable(r->outbox, from, REASON_BUSY, text);
 }
 
 __attribute__((noinline))
@@ -104,9 +111,9 @@ bool wait_refuse_if_outside(struct requests *r, const struct origin *from)
 	if (from->forward || *r->view->leader)
 		return false;
 	if (consensus_is_outsider(r->consensus))
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, consensus_founding_obstacle(r->consensus));
+		outbox_reply_failure(r->outbox, from, consensus_founding_obstacle(r->consensus), NULL, 0);
 	else if (consensus_membership(r->consensus, r->env->id) == NOT_A_MEMBER)
-		outbox_reply_error(r->outbox, from, WIRE_UNAVAILABLE, "this node is not a member of a cluster: use another node");
+		outbox_reply_unavailable(r->outbox, from, REASON_NOT_MEMBER, "this node is not a member of a cluster: use another node");
 	else
 		return false;
 	return true;

@@ -99,14 +99,15 @@ struct requests {
 /* The text of the indefinite error for a write that has timed out. */
 #define ERROR_NO_RESULT "the request timed out: it may have taken effect or may do so later"
 
-/* Both send the reply, and mark the request as done. */
+/* These send the reply, and mark the request as done. */
 void wait_reply(struct requests *, struct waiting *, struct wire_text fields);
 void wait_fail(struct requests *, struct waiting *, enum wire_code, const char *text);
+void wait_fail_with(struct requests *, struct waiting *, struct wire_failure);
 /*
  * Fails the requests that have timed out with this error, or as indefinite if origin.sent is set.  They stay queued.
  * A request that has made progress within the timeout is postponed instead.
  */
-void wait_fail_overdue(struct requests *, struct queue *, enum wire_code, const char *text);
+void wait_fail_overdue(struct requests *, struct queue *, struct wire_failure);
 /* Does the same, and then pops the requests that are done. */
 void wait_expire(struct requests *, struct queue *, enum wire_code, const char *text);
 /* Refuses the request, and returns true, if the limited queues have no room for its client. */

@@ -30,14 +30,13 @@ enum {
 
 /* --- Gaps --- */
 
-void watch_refuse_at(struct requests *r, const struct origin *to, const char *text, const char *field, uint64_t index)
+void watch_refuse_at(struct requests *r, const struct origin *to, enum wire_reason reason, const char *text, const char *field,
+		     uint64_t index)
 {
 	struct buf b = { 0 };
 
-	r->env->counters->errors++;
-	buf_printf(&b, "\"type\":\"error\",\"code\":%d,\"text\":\"%s from index %ju onward\",\"%s\":%ju",
-		   WIRE_ABORT, text, (uintmax_t)index, field, (uintmax_t)index);
-	outbox_reply(r->outbox, to, (struct wire_text){ b.at, b.len });
+	buf_printf(&b, "%s from index %ju onward%c", text, (uintmax_t)index, '\0');
+	outbox_reply_failure(r->outbox, to, (struct wire_failure){ WIRE_ABORT, reason, b.at }, field, index);
 	buf_release(&b);
 }
 
@@ -47,7 +46,7 @@ void watch_refuse_compacted(struct requests *r, const struct origin *to)
 	uint64_t first = kv_jumped(keys) + 1, position;
 
 	(void)!kv_changes_from(keys, &first, &position);
-	watch_refuse_at(r, to, "this node retains only the changes", "index", first);
+	watch_refuse_at(r, to, REASON_COMPACTED, "this node retains only the changes", "index", first);
 }
 
 void watch_refuse_outvoted(struct requests *r, const struct origin *to)

@@ -23,7 +23,7 @@ void watch_feed_resume(struct requests *, struct watch *);
 uint64_t watch_feed_position(const struct requests *, const struct watch *);
 
 /* Sends error 14 with an index in its text, and in the given field. */
-void watch_refuse_at(struct requests *, const struct origin *, const char *text, const char *field, uint64_t index);
+void watch_refuse_at(struct requests *, const struct origin *, enum wire_reason, const char *text, const char *field, uint64_t index);
 /* Sends the error of a node that distrusts its state: see handover.h. */
 void watch_refuse_outvoted(struct requests *, const struct origin *);
 /* Sends the error for changes that the history has dropped. */

@@ -62,7 +62,7 @@ static struct culprits find_culprits(const struct space *s, struct space_write w
 	return c;
 }
 
-void space_put_refusal(const struct space *s, struct space_write w, struct buf *text)
+enum wire_reason space_put_refusal(const struct space *s, struct space_write w, struct buf *text)
 {
 	struct culprits c = find_culprits(s, w);
 
@@ -78,6 +78,7 @@ void space_put_refusal(const struct space *s, struct space_write w, struct buf *
 		buf_puts(text, "; add space");
 	buf_putc(text, '\0');
 	buf_release(&c.names);
+	return c.budget ? REASON_MEMORY_FULL : REASON_DISK_FULL;
 }
 
 void space_put_request_refusal(const struct space *s, struct buf *text)

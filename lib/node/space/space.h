@@ -82,7 +82,7 @@ bool space_could_admit(const struct space *, struct space_write, int64_t freed);
 /* True from a SPACE_WAIT until it is worth asking again. */
 bool space_is_freeing(const struct space *);
 /* Appends the text of the error for SPACE_REFUSE, which names the nodes without room, and a NUL byte. */
-void space_put_refusal(const struct space *, struct space_write, struct buf *text);
+enum wire_reason space_put_refusal(const struct space *, struct space_write, struct buf *text);
 /* True if an internal entry or record of this size fits, such as a lease's expiry.  It may use half of the floor. */
 bool space_log_fits(const struct space *, size_t bytes);
 /* By how many bytes the log can grow without using the floor. */

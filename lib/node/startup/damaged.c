@@ -233,7 +233,7 @@ static void refuse(struct node *node, const struct origin *to)
 	struct buf text = { 0 };
 
 	buf_printf(&text, "node '%s' is damaged, and waits for a leader to rejoin: %s%c", node->env.id, json_string_value(finding), 0);
-	outbox_reply_error(node->outbox, to, WIRE_UNAVAILABLE, text.at);
+	outbox_reply_unavailable(node->outbox, to, REASON_DAMAGED, text.at);
 	buf_release(&text);
 	json_decref(finding);
 }
@@ -241,13 +241,12 @@ static void refuse(struct node *node, const struct origin *to)
 static void receive_reply(struct node *node, const struct wire_line *line)
 {
 	json_t *body = json_loadb(line->body.p, line->body.len, 0, NULL);
-	const char *error = json_string_value(json_object_get(body, "text"));
 	uint64_t id = 0;
 
 	wire_u64(&line->in_reply_to, &id);
 	if (wire_text_is(line->type, "status_ok") && id == node->damaged->poll_id)
 		examine_status(node, line, body);
-	else if (error && !strncmp(error, LOAD_TEXT_BEGIN, strlen(LOAD_TEXT_BEGIN)))
+	else if (wire_reason_of(line) == REASON_LOADING)
 		node->damaged->loading_ns = node->env.now_ns;
 	json_decref(body);
 }

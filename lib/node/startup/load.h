@@ -13,7 +13,6 @@ void load_begin(struct node *, const struct machine *, void *machine_state);
 bool load_some(struct node *, bool first);
 void load_release(struct node *);
 
-#define LOAD_TEXT_BEGIN "loading: "
 enum { LOAD_TEXT_BYTES = 64 };
 /* Describes how much is loaded. */
 void load_progress(const struct node *, char text[LOAD_TEXT_BYTES]);

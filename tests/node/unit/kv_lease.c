@@ -297,7 +297,7 @@ static void a_keep_that_lacks_a_needed_key_gives_no_time(void **state)
 	assert_string_equal(keep(&m, needy, 100), KEEP_OK);
 	apply(&m, "{\"type\":\"delete\",\"key\":\"k\"}");
 	assert_string_equal(keep(&m, needy, 900),
-			    ERROR(11, "the request needs \\\"k\\\", which is not here, or not yet"));
+			    ERROR(11, "the request needs \\\"k\\\", which is not here, or not yet") ",\"reason\":\"missing_needs\"");
 	assert_string_equal(over(&m, 1100, &next), EXPIRE("a", "1", "0"));
 	machine_release(&m);
 }

@@ -125,7 +125,7 @@ static void mget_distinguishes_null_from_missing_and_refuses_malformed_requests(
 	static const struct step steps[] = {
 		{ "{\"type\":\"write\",\"key\":\"a\",\"value\":null}", WRITE_OK },
 		{ "{\"type\":\"mget\",\"keys\":[\"a\",\"b\"]}", "\"type\":\"mget_ok\",\"values\":[[null],[]]" },
-		{ "{\"type\":\"mget\",\"keys\":[],\"needs\":[1]}", ERROR(11, "the request needs 1, which is not here, or not yet") },
+		{ "{\"type\":\"mget\",\"keys\":[],\"needs\":[1]}", ERROR(11, "the request needs 1, which is not here, or not yet") ",\"reason\":\"missing_needs\"" },
 		{ "{\"type\":\"mget\"}", ERROR(12, "'keys' is missing") },
 		{ "{\"type\":\"mget\",\"keys\":\"a\"}", ERROR(12, "'keys' must be an array") },
 		{ "{\"type\":\"mget\",\"keys\":[],\"session\":\"s\",\"seq\":1}", ERROR(12, "an 'mget' request cannot be sent in a session") },

@@ -148,7 +148,7 @@ static void kept_answers_are_bounded_together(void **state)
 
 #define SLOT "[\"slot\",17]"
 #define NEEDS ",\"needs\":[" SLOT "]"
-#define MISSING ERROR(11, "the request needs [\\\"slot\\\",17], which is not here, or not yet")
+#define MISSING ERROR(11, "the request needs [\\\"slot\\\",17], which is not here, or not yet") ",\"reason\":\"missing_needs\""
 
 static void a_request_is_done_only_where_the_keys_exist_that_it_needs(void **state)
 {
@@ -161,7 +161,7 @@ static void a_request_is_done_only_where_the_keys_exist_that_it_needs(void **sta
 		{ "{\"type\":\"read\",\"key\":\"x\"}", "\"type\":\"read_ok\",\"value\":1" },
 		{ "{\"type\":\"write\",\"key\":" SLOT ",\"value\":9}", WRITE_OK },
 		{ "{\"type\":\"delete\",\"key\":\"x\",\"needs\":[ " SLOT ", [\"slot\",18]]}",
-		  ERROR(11, "the request needs [\\\"slot\\\",18], which is not here, or not yet") },
+		  ERROR(11, "the request needs [\\\"slot\\\",18], which is not here, or not yet") ",\"reason\":\"missing_needs\"" },
 		{ "{\"type\":\"cas\",\"key\":\"x\",\"from\":1,\"to\":2,\"needs\":[\"x\",[ \"slot\" ,17 ]]}", CAS_OK },
 		{ "{\"type\":\"txn\",\"txn\":[[\"r\",\"x\",null]]" NEEDS "}", "\"type\":\"txn_ok\",\"txn\":[[\"r\",\"x\",2]]" },
 	};

@@ -1,0 +1,54 @@
+/*
+ * reason: the field `reason` of an error reply, which names the cause for programs.  faultline-protocol(7) lists the names.
+ *
+ * Programs branch on the code and the reason, never on the text.  Releases up to 0.6.0 send no reason, so this module, and no
+ * other, recognizes their texts.
+ */
+#ifndef JSON_REASON_H
+#define JSON_REASON_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum wire_reason {
+	REASON_NONE,                    /* also for a name from a later release */
+	REASON_UNKNOWN_TYPE, REASON_UNROUTABLE,
+	REASON_NO_LEADER, REASON_NO_QUORUM, REASON_BUSY, REASON_DISK_FULL, REASON_MEMORY_FULL, REASON_MISSING_NEEDS,
+	REASON_STARTING, REASON_DATA_ELSEWHERE, REASON_NOT_MEMBER, REASON_LOADING, REASON_DAMAGED,
+	REASON_NODE_OUTDATED, REASON_VERSION_UNKNOWN,
+	REASON_SEVERAL_OWNERS, REASON_KEY_IS_LOCK, REASON_COMPACTED, REASON_FUTURE_INDEX,
+	REASONS,
+};
+
+/* Clients up to 0.6.0 match these parts of the texts too, so the nodes keep them. */
+#define WIRE_DISK_FULL "disk full: "
+#define WIRE_MEMORY_FULL "out of memory: "
+#define WIRE_STARTING "starting: "
+#define WIRE_LOADING "loading: "
+#define WIRE_NO_FOUNDING "does not start a new cluster"
+#define WIRE_OUTDATED "' is not supported by node '"
+#define WIRE_MAYBE_OUTDATED "' requires every node to be upgraded"
+#define WIRE_LONG_TTL "ttl of more than ten years"
+#define WIRE_BUSY " are pending on this node"
+#define WIRE_MISSING_NEEDS "the request needs "
+#define WIRE_SEVERAL_OWNERS "the keys have several owners"
+#define WIRE_UNROUTABLE "select a node with --to"
+#define WIRE_UNKNOWN_TYPE "no such request"
+#define WIRE_KEY_IS_LOCK "the key is a lock"
+
+struct wire_line;
+
+/* Not for REASON_NONE. */
+const char *wire_reason_name(enum wire_reason);
+
+/* These accept any message, and read only its type and its body. */
+enum wire_reason wire_reason_of(const struct wire_line *);
+/* Returns the version of the store that some node lacks for the refused request, or 0 if that is not the cause. */
+uint64_t wire_lacking_version(const struct wire_line *);
+
+static inline bool wire_reason_is_full(enum wire_reason reason)
+{
+	return reason == REASON_DISK_FULL || reason == REASON_MEMORY_FULL;
+}
+
+#endif

@@ -1,0 +1,49 @@
+#!/usr/bin/env bats
+# kv finds the cause of an error in its `reason`, however the text is worded.  kv-fake is the server.
+# bats file_tags=tool:kv,tier:quick
+# inputs: kv tests/kv/kv-fake
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+load ../lib/eventually.bash
+
+setup() {
+	PATH=$BATS_TEST_DIRNAME:$(cd "${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}" && pwd):$PATH
+	cd "$BATS_TEST_TMPDIR" || return
+	fake=
+}
+
+teardown() {
+	[ -z "$fake" ] || { kill "$fake" && wait "$fake"; } 2>/dev/null || true
+}
+
+# refuse FIELDS: the server replies to the first request with this error.
+refuse() {
+	teardown
+	rm -f s
+	kv-fake s "{\"type\":\"error\",$1}" gone 3>&- &
+	fake=$!
+	eventually listening s
+}
+
+@test "a request that the router cannot route gets the advice to name a group" {
+	refuse '"code":10,"text":"reworded","reason":"unroutable"'
+	run -2 kv -t 60s -s unix:s lock a -- true
+	assert_output --partial "reworded; run 'kv --to GROUP lock ...'"
+}
+
+@test "a lock at a node without leases gets the advice to upgrade, by the reason or by an older node's text" {
+	refuse '"code":10,"text":"reworded","reason":"unknown_type"'
+	run -2 kv -t 60s -s unix:s lock a -- true
+	assert_output "kv: cannot lock 'a': reworded: upgrade all nodes first"
+	refuse '"code":10,"text":"no such request"'
+	run -2 kv -t 60s -s unix:s lock a -- true
+	assert_output "kv: cannot lock 'a': no such request: upgrade all nodes first"
+}
+
+@test "a reason outranks the text" {
+	refuse '"code":10,"text":"no such request","reason":"of_a_later_release"'
+	run -2 kv -t 60s -s unix:s lock a -- true
+	assert_output "kv: cannot lock 'a': no such request"
+}

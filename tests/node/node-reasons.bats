@@ -1,0 +1,54 @@
+#!/usr/bin/env bats
+# Error replies name their cause in the field `reason`.  The suites on disks, memory, upgrades and starts check the other reasons.
+# shellcheck disable=SC2016 # the variables are those of jq
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# inputs: $NODE lib/base/json/reason.c man/man7/faultline-protocol.7
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+
+setup() {
+	top=$BATS_TEST_DIRNAME/../..
+	PATH=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd):$PATH
+}
+
+# reasons JQ OPTION...: sends the bodies that the jq program yields to n1, and prints the code and the reason of each error.
+reasons() {
+	jq -nc "foreach ($1) as \$body (0; . + 1; {src: \"c\", dest: \"n1\", body: (\$body + {msg_id: .})})" |
+		"${NODE:-raft-node}" --quiet --volatile --id n1 "${@:2}" 2>/dev/null |
+		jq -sr 'map(select(.dest == "c").body) | sort_by(.in_reply_to)[] | select(.code) | "\(.code) \(.reason)"'
+}
+
+@test "an unknown type, a missing needed key and a watch in the future have reasons, and a missing key has none" {
+	run -0 reasons '{type: "frobnicate"}, {type: "write", key: 1, value: 1, needs: [2]},
+		{type: "watch", prefix: "", from: 1000000}, {type: "read", key: 3}' --nodes n1 --request-timeout 60s
+	assert_output $'10 unknown_type\n11 missing_needs\n14 future_index\n20 null'
+}
+
+@test "a change to a lock has a reason, also when its session repeats the reply" {
+	run -0 reasons '{type: "lease", lease: "l", ttl: 86400000, lock: "k"}, {type: "delete", key: "k"},
+		({type: "txn", txn: [["w", "k", 1]], session: "s", seq: 1} | ., .)' --nodes n1 --request-timeout 60s
+	assert_output $'14 key_is_lock\n14 key_is_lock\n14 key_is_lock'
+}
+
+@test "a session stores that reply without its reason, as older nodes of the cluster do" {
+	jq -nc '({type: "lease", lease: "l", ttl: 86400000, lock: "k", msg_id: 1},
+		{type: "delete", key: "k", session: "s", seq: 1, msg_id: 2}, {type: "sessions", msg_id: 3}) | {src: "c", dest: "n1", body: .}' |
+		"${NODE:-raft-node}" --quiet --volatile --id n1 --nodes n1 --request-timeout 60s >"$BATS_TEST_TMPDIR/replies"
+	run -0 grep sessions_ok "$BATS_TEST_TMPDIR/replies"
+	assert_output --partial '"text":"the key is a lock"}'
+	refute_output --partial reason
+}
+
+@test "a node without a leader, and one outside any cluster, give these reasons" {
+	run -0 reasons '{type: "write", key: 1, value: 1}, {type: "read", key: 1}' --nodes n1,n2,n3 --request-timeout 100ms
+	assert_output $'11 no_leader\n11 no_leader'
+	run -0 reasons '{type: "write", key: 1, value: 1}' --join --request-timeout 100ms
+	assert_output '11 not_member'
+}
+
+@test "the manual lists every reason" {
+	diff <(grep -oP '\[REASON_\w+\] = "\K\w+' "$top/lib/base/json/reason.c" | sort) \
+		<(sed -n '/^\.It Sy reason /,/^\.El/s/^\.It \([a-z_]*\) Ta .*/\1/p' "$top/man/man7/faultline-protocol.7" | sort)
+}
