@@ -286,6 +286,23 @@ setup() {
 	has_keys 5
 }
 
+@test "the name in a rejoin's marker counts only with a valid checksum" {
+	writes 1 5 | simulate
+	mv n3 former
+	"$NODE" --id n3 --nodes n1,n2,n3 --data n3 </dev/null >/dev/null
+	mv former n3/damaged
+	damage k3 n1
+	echo '908a52d3 {"aside":"damagee"}' >n3/rejoining
+	salvages n1 n3
+	assert_output --regexp "the marker of a rejoin in 'n3' is damaged: .* 'n3/damaged'"
+	has_keys 5
+	mkdir n3/damaged.2
+	echo '908a52d3 {"aside":"damaged"}' >n3/rejoining
+	salvages n1 n3
+	refute_output --partial marker
+	has_keys 5
+}
+
 @test "a single node is salvaged after damage to its segment's header" {
 	writes 1 5 | jq -c '{src: "c", dest: "n1", body: .}' | "$NODE" --id n1 --nodes n1 --data n1 --quiet
 	sed -i '1s/log/lug/' n1/00000001.log

@@ -82,6 +82,43 @@ bool aside_is_marked(const char *path)
 	return has_file(path, ASIDE_MARKER) || aside_is_moving(path);
 }
 
+static void note_highest_number(void *highest, const char *name)
+{
+	unsigned number;
+	char rest;
+
+	if (sscanf(name, MOVED_NAME ".%9u%c", &number, &rest) == 1 && number > *(unsigned *)highest)
+		*(unsigned *)highest = number;
+}
+
+/* A marker that was created by hand is empty. */
+static bool has_content(int directory, const char *path)
+{
+	struct stat st;
+
+	return !fstatat(directory, path, &st, 0) && st.st_size > 0;
+}
+
+enum aside_state aside_locate(const char *path, char name[static FOLDER_NAME_BYTES_MAX])
+{
+	struct folder f = { .fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) };
+	enum aside_state state = ASIDE_MOVED;
+	unsigned highest = 0;
+
+	if (read_marker(f.fd, MOVING_MARKER, name)) {
+		state = ASIDE_MOVING;
+	} else if (!read_marker(f.fd, ASIDE_MARKER, name)) {
+		if (has_content(f.fd, ASIDE_MARKER) || has_content(f.fd, MOVING_MARKER)) {
+			state = ASIDE_MARKER_DAMAGED;
+			(void)!folder_list(&f, note_highest_number, &highest);
+		}
+		snprintf(name, FOLDER_NAME_BYTES_MAX, highest ? MOVED_NAME ".%u" : MOVED_NAME, highest);
+	}
+	if (f.fd >= 0)
+		close(f.fd);
+	return state;
+}
+
 static int write_marker(struct folder *f, const char *name, struct store_report *report)
 {
 	char json[MARKER_BYTES - RECORD_EXTRA_BYTES], line[MARKER_BYTES];

@@ -3,17 +3,15 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"
+#include "lib/format/log/aside.h"
 #include "lib/node/keys/mark.h"
 #include "lib/node/salvage/meter.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-enum { MARKER_BYTES = 128 };
 
 void sources_check(int rc, const struct store_report *report)
 {
@@ -28,7 +26,7 @@ void sources_check(int rc, const struct store_report *report)
 static void add_source(struct sources *all, char *path, bool is_former)
 {
 	struct source *s = &all->source[all->count];
-	char *marker = path_of(path, "rejoining");
+	char *marker = path_of(path, ASIDE_MARKER);
 	struct store_report report;
 
 	*s = (struct source){ .number = all->count++, .path = path, .is_former = is_former, .is_rejoining = !access(marker, F_OK) };
@@ -66,24 +64,11 @@ static void add_operand(struct sources *all, const char *path)
 	add_source(all, must_strdup(path), false);
 }
 
-/* Reads the name of the subdirectory to which a rejoin has moved the files.  Returns false if the marker does not have it. */
-static bool read_marker(const char *directory, const char *marker, char name[static MARKER_BYTES])
-{
-	char *path = path_of(directory, marker), line[MARKER_BYTES] = "";
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	bool has_line = fd >= 0 && read(fd, line, sizeof(line) - 1) > 0;
-
-	if (fd >= 0)
-		close(fd);
-	free(path);
-	return has_line && sscanf(line, "%*8[0-9a-f] {\"aside\":\"%[a-z.0-9]", name) == 1 && *name != '.';
-}
-
 static void add_former_files(struct sources *all, struct source *parent)
 {
-	char name[MARKER_BYTES];
-	bool is_moving = read_marker(parent->path, "rejoining.part", name);
-	char *path = path_of(parent->path, is_moving || read_marker(parent->path, "rejoining", name) ? name : "damaged");
+	char name[FOLDER_NAME_BYTES_MAX];
+	enum aside_state state = aside_locate(parent->path, name);
+	char *path = path_of(parent->path, name);
 	struct source *former;
 	struct stat st;
 
@@ -91,12 +76,14 @@ static void add_former_files(struct sources *all, struct source *parent)
 		free(path);
 		return;
 	}
+	if (state == ASIDE_MARKER_DAMAGED)
+		warn("the marker of a rejoin in '%s' is damaged: assuming that the node's former files are in '%s'", parent->path, path);
 	if (find_directory(all, &st))
 		free(path);
 	else
 		add_source(all, path, true);
 	former = find_directory(all, &st);
-	if (!is_moving || !former)
+	if (state != ASIDE_MOVING || !former)
 		return;
 	remains_share_sum(parent->files, former->files);
 	former->origin = parent->origin;
