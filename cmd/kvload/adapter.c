@@ -12,6 +12,7 @@
 #include "cmd/kvload/inside.h"
 #include "cmd/kvload/positions.h"
 #include "lib/base/os/script.h"
+#include "lib/format/phrases.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -260,7 +261,7 @@ static void check_started(struct load *l, int code)
 		return;
 	stop_all(l);
 	die(EXIT_USAGE, "adapter '%s' ended with status %d: %s", l->options->exec, code,
-	    why ? why : "a command is missing");
+	    why ? why : PHRASE_NO_COMMAND);
 }
 
 /* `status` is from waitpid, or 0 if the adapter still runs. */

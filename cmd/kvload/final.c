@@ -14,6 +14,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "cmd/kvload/inside.h"
+#include "lib/format/phrases.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -375,7 +376,7 @@ const char *final_reads(struct load *l, const sigset_t *signals)
 	const char *why = NULL;
 
 	if (has_writes(w) && !l->writes)
-		why = "no write succeeded, so the run proves nothing";
+		why = PHRASE_NO_WRITE ", so the run proves nothing";
 	if (w->weight[WORKLOAD_LOCK] && !l->writes)
 		why = "no lock was acquired, so the run proves nothing";
 	if (!why && uses_keys(w) && !read_targets(l, signals))

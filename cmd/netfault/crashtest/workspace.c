@@ -7,6 +7,7 @@
 #include "cmd/netfault/crashtest/children.h"
 #include "cmd/netfault/crashtest/scripts.h"
 #include "cmd/netfault/sandbox/scratch.h"
+#include "lib/format/phrases.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -74,7 +75,7 @@ void workspace_quote(struct buf *b, const char *prefix, const char *log)
 static bool has_simtime_failed(int status, const char *quoted)
 {
 	return WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SYSTEM && strstr(quoted, "  simtime: ") &&
-	       !strstr(quoted, "is not repeatable");
+	       !strstr(quoted, PHRASE_UNREPEATABLE);
 }
 
 void workspace_refuse(const char *what, int status, const char *when, const char *log)

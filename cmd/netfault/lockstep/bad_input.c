@@ -5,6 +5,7 @@
 #include "cmd/netfault/cluster/script.h"
 #include "cmd/netfault/kit/failure.h"
 #include "cmd/netfault/sandbox/scratch.h"
+#include "lib/format/phrases.h"
 
 #include <sys/wait.h>
 
@@ -36,9 +37,9 @@ const char *bad_input_find(const struct disks *disks, const struct process *p, i
 		return missing ? missing : *error ? error : "a command is missing or not executable";
 	/* A server with a damaged file can return garbage, which is not the fault of its adapter. */
 	if (kvload && (code == EXIT_USAGE || (code == EXIT_DATA && !disks->has_lost_data)))
-		return missing && strstr(kvload, "is missing") ? missing : kvload;
+		return missing && strstr(kvload, PHRASE_NO_COMMAND) ? missing : kvload;
 	/* A script can hide the status of a missing command. */
 	if (!missing || (p->end->role == ROUTER_CLIENT && !status))
 		return NULL;
-	return !strcmp(missing, error) || (kvload && strstr(kvload, "no write succeeded")) ? missing : NULL;
+	return !strcmp(missing, error) || (kvload && strstr(kvload, PHRASE_NO_WRITE)) ? missing : NULL;
 }

@@ -7,6 +7,7 @@
 #include "lib/base/visible.h"
 #include "cmd/netfault/report/report.h"
 #include "cmd/netfault/seeds/inside.h"
+#include "lib/format/phrases.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -102,7 +103,7 @@ static char *write_input(struct pool *p, bool *written)
 /* A regular expression would take quadratic time on a long line. */
 static bool is_bad_input(const char *line)
 {
-	return strstr(line, ": no host has the name ") || !fnmatch("*: [0-9]*: *: not found", line, 0) ||
+	return strstr(line, ": " PHRASE_NO_HOST) || !fnmatch("*: [0-9]*: *: not found", line, 0) ||
 	       !fnmatch("*: command not found", line, 0);
 }
 

@@ -8,6 +8,7 @@
 #include "cmd/simtime/inet/route.h"
 #include "cmd/simtime/kit/config.h"
 #include "cmd/simtime/time/time.h"
+#include "lib/format/phrases.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -93,7 +94,7 @@ static void report_unknown_name(const char *query, size_t query_len)
 	if (reported.len && memmem(reported.at, reported.len, name, len + 1))
 		return;
 	buf_add(&reported, name, len + 1);
-	warn("no host has the name '%.*s'", (int)len - 1, name + 1);
+	warn(PHRASE_NO_HOST "'%.*s'", (int)len - 1, name + 1);
 }
 
 static void reject(const struct packet *p, const char *data)

@@ -1,6 +1,7 @@
 /* unrepeatable: see unrepeatable.h. */
 #include "cmd/simtime/kit/unrepeatable.h"
 #include "lib/base/err.h"
+#include "lib/format/phrases.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -25,5 +26,5 @@ void mark_unrepeatable(const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	warn("this run is not repeatable: %s", text);
+	warn(PHRASE_UNREPEATABLE "%s", text);
 }
