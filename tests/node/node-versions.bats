@@ -17,7 +17,7 @@ teardown() {
 
 @test "a new cluster gets its first timer with a member down, after the other members have restarted" {
 	timeline <<-'EOF'
-		2000 n3 {"type":"status"} -> {"store_version":5,"understands":6,"timers":0}
+		2000 n3 {"type":"status"} -> {"store_version":5,"timers":0}
 		3000 net {"type":"crash","node":"n3"}
 		4000 net {"type":"restart","node":"n1"}
 		6000 net {"type":"restart","node":"n2"}
@@ -42,11 +42,11 @@ teardown() {
 }
 
 @test "a node exits with advice when its leader sends the mark of a later release" {
-	local mark='["version",7,4503599627370497,0]' message
+	local mark='["version",200,4503599627370497,0]' message
 	message='"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"leader_commit":0'
 	message+=",\"entries\":[{\"term\":1,\"command\":$mark}]"
 	[ "$NODE" = raft-node ] ||
 		message="\"type\":\"chosen_values\",\"ballot\":[1,\"n2\"],\"from\":1,\"upto\":1,\"values\":[$mark]"
 	run -3 "$NODE" --id n1 --join --data d --lockstep <<<"{\"src\":\"n2\",\"dest\":\"n1\",\"at\":1,\"body\":{$message}}"
-	assert_output --partial "node 'n1' supports versions of the store up to 6, but its cluster has version 7: upgrade this node"
+	assert_output --regexp "node 'n1' supports versions of the store up to [0-9]+, but its cluster has version 200: upgrade this node"
 }

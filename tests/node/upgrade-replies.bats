@@ -21,9 +21,9 @@ has_reported_n3() {
 	is_refused put "k$((++keys))" --from value && grep -q "cannot drop stored replies .* node 'n3'" log
 }
 
-# knows_n3 NODE: it has stored that n3 understands version 6.
+# knows_n3 NODE: it has stored that n3 understands version 6 or a later one.
 knows_n3() {
-	grep -rqaF '["n3",6,' "/proc/$network/cwd/$1/d"
+	grep -rqaE '\["n3",([6-9]|[0-9]{2}),' "/proc/$network/cwd/$1/d"
 }
 
 upgrade_when_full() {

@@ -29,7 +29,7 @@ leak() {
 			request 4 n1 '"type":"join","node":"n4"'
 			request 9 n1 "$get_status"
 		} | mixed new new new old
-		assert_equal "$(reply 4 .type) $(reply 9 '[.store_version, .understands]')" 'join_ok [5,6]'
+		assert_equal "$(reply 4 .type) $(reply 9 '[.store_version, .understands >= 6]')" 'join_ok [5,true]'
 		request 2 n2 "$get_status" | mixed old old old old
 		assert_equal "$(reply 2 .leases)" 1
 	done

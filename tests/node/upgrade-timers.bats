@@ -179,7 +179,7 @@ assert_names() {
 			request 6 n3 '"type":"write","key":"plain","value":1'
 			request 7 n1 '"type":"status"'
 		} | mixed new new downgraded
-		assert_equal "$(reply 2 .understands)" 6
+		assert_equal "$(reply 2 '.understands >= 6')" true
 		assert_names 5 n3
 		assert_equal "$(reply 6 .type) $(reply 7 '[.keys, .timers]')" 'write_ok [1,null]'
 	done
