@@ -33,6 +33,12 @@ setup() {
 	assert_line --regexp '^ok - raft-lease-no-margin: walk raft, seed [0-9]+, [0-9.]+ s: a lease is over before the word that it rests on$'
 }
 
+@test "a reverted fix of the nodes is found by the conductor, and one of netfault by the search of commands" {
+	run -0 tests/node/mutants/run node-transfer-to-nobody net-name-taken-from-open-connection
+	assert_line --regexp '^ok - node-transfer-to-nobody: conductor, seed [0-9]+, [0-9.]+ s: .+'
+	assert_line --regexp '^ok - net-name-taken-from-open-connection: commands, seed [0-9]+, [0-9.]+ s: .+'
+}
+
 @test "a failure is shrunk to a scenario that a person can read, which fails so again, and only with the bug" {
 	tests/node/mutants/run -j 1 raft-read-deposed >found
 	sim=$BUILD/mutants/raft-read-deposed/tests/node/sim/sim

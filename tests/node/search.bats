@@ -12,14 +12,6 @@ setup() {
 	search=${BUILD:-build}/search/search
 }
 
-@test "search: every mutant applies, and every exception names a mutant" {
-	run tests/node/search/mutants/run -n
-	assert_success
-	while IFS=: read -r name _; do
-		assert [ -f "tests/node/search/mutants/$name.patch" ]
-	done <tests/node/search/mutants/exceptions
-}
-
 @test "search: every knob that a seed can draw exists in the nodes" {
 	run comm -23 <(grep -ohE '"(knob )?[A-Z]+(_[A-Z]+)+' tests/node/search/*.c | sed 's/^"\(knob \)\?//' | sort -u) \
 		<({ grep -rohE 'KNOB\([A-Z_]+' cmd lib | cut -c 6- && echo GLIBC_TUNABLES; } | sort -u)

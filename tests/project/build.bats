@@ -52,6 +52,20 @@ headers_of() (
 	refute_output --partial kv-redis
 }
 
+@test "make install runs the same commands in a copy without the tests" {
+	mkdir copy
+	cp -r "$top"/{Makefile,cmd,lib,man} copy
+	build --dry-run install >expected
+	build -C "$PWD/copy" --dry-run install | diff expected -
+}
+
+@test "make help lists the targets of the included files" {
+	run -0 build help
+	for target in install deb check search sim mutants fuzz bench; do
+		assert_line --regexp "^make $target "
+	done
+}
+
 @test "the sources of each tool include the headers of exactly its libraries" {
 	local tool sources
 	for tool in $(variable TOOLS); do

@@ -97,8 +97,8 @@ from_build() {
 		cp -r "$top"/{Makefile,lib,cmd} "$folder"
 		# A part of it is enough, and quick.
 		env -u MAKEFLAGS make -s -C "$folder" BUILD=build SAN= CC="${CC:-cc}" CFLAGS='-O0 -g' CPPFLAGS='-DIN_CPPFLAGS=1' \
-			OBJECTS='build/lib/base/err.o build/lib/base/buf.o' \
-			build/libfaultline.a build/cmd/spacetime/main.o
+			PARTS='lib/base/err.c lib/base/buf.c' \
+			build/lib/base.a build/cmd/spacetime/main.o
 	done
 	diff -r here/build 'over there/build' --exclude=flags
 	grep -q -- -DIN_CPPFLAGS=1 here/build/flags

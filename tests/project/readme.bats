@@ -139,8 +139,9 @@ check_hashring_row() {
 
 @test "the targets and folders that the READMEs name are there" {
 	cat "${readmes[@]}" >all
+	find "$top"/{Makefile,lib,tests} \( -name Makefile -o -name '*.mk' \) -exec cat {} + >rules
 	grep -oE '^ *make [a-z-]+|`make [a-z-]+' all | sed 's/.*make //' | sort -u | while read -r target; do
-		grep -q "^$target:" "$top/Makefile" || [ -e "$top/cmd/$target/main.c" ] || { echo "no target $target"; exit 1; }
+		grep -q "^$target:" rules || [ -e "$top/cmd/$target/main.c" ] || { echo "no target $target"; exit 1; }
 	done
 	grep -oE '`(lib|tests|cmd)/[a-z_./-]*`' all | tr -d '`' | while read -r path; do
 		[ -e "$top/$path" ] || { echo "no $path"; exit 1; }

@@ -1,0 +1,33 @@
+# packages: the Debian packages that the tests need, besides those of the build. The Makefile includes this file.
+
+# The examples of the manual use parallel and openssl.
+CHECK_PACKAGES = bats bats-assert bats-support libcmocka-dev python3 socat mandoc cmark-gfm groff-base libxml2-utils \
+	procps iproute2 netbase bsdextrautils openssl parallel patch
+
+PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go nodejs ruby default-jdk-headless \
+	zsh fish gnuplot-nox curl openssh-server openssh-client mosquitto mosquitto-clients redis-server postgresql \
+	nginx-light haproxy nutcracker memcached libmemcached-dev libmemcached-tools python3-pylibmc python3-pymemcache \
+	python3-uhashring python3-redis node-redis librdkafka1 sqlite3 prometheus prometheus-node-exporter chromium \
+	etcd-server python3-django-redis python3-limits php-cli php-redis php-illuminate-cache php-illuminate-redis \
+	php-malkusch-lock ruby-redis ruby-rack-attack python3-celery python3-tooz btrfs-progs busybox-static musl-tools \
+	nats-server graphite-carbon golang-github-shopify-sarama-dev
+
+# The headers that the C files under tests include.
+TEST_HEADERS  = libcmocka-dev libmemcached-dev
+FUZZ_PACKAGES = clang libclang-rt-14-dev
+LINT_PACKAGES = git ccache shellcheck flake8 mypy clang-tidy eslint node-css-tree
+
+.PHONY: check-deps peers-deps lint-deps list-packages
+
+check-deps:
+	@tests/tools/packages $(PACKAGES) $(CHECK_PACKAGES)
+
+peers-deps:
+	@tests/tools/packages $(PACKAGES) $(CHECK_PACKAGES) $(PEERS_PACKAGES)
+
+lint-deps:
+	@tests/tools/packages $(PACKAGES) $(TEST_HEADERS) $(LINT_PACKAGES)
+
+# The cache of passes depends on the versions of these packages.
+list-packages:
+	@echo make $(PACKAGES) $(CHECK_PACKAGES) $(PEERS_PACKAGES)
