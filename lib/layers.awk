@@ -33,7 +33,7 @@ FILENAME == ARGV[1] {
 	} else {
 		is_listed[$1]
 		for (i = 2; i <= NF; i++)
-			add_module($1, $i, i - 1)
+			add_module($1, $i, ++module_count[$1])
 	}
 	next
 }
@@ -56,10 +56,12 @@ function child_of(folder, path,    name) {
 	return name
 }
 
-function module_of(folder, path,    child) {
-	child = child_of(folder, path)
+function module_of(folder, path,    child, files) {
+	files = child = child_of(folder, path)
 	if ((folder "/" child) in counts_as)
 		return counts_as[folder "/" child]
+	if (sub(/\.[cho]$/, ".*", files) && (folder, files) in rank)
+		return files
 	return folder "/" child == path ? "." : child
 }
 
