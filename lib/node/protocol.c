@@ -161,7 +161,7 @@ bool node_may_move_register(const struct node *node, struct store_pos record, si
 
 bool node_claim_register_move(struct node *node)
 {
-	return space_claim_register_move(node->space);
+	return space_take_register_move(node->space);
 }
 
 /* --- The cluster and its versions --- */

@@ -142,16 +142,35 @@ ordered() {
 @test "an upward reference between the modules of lib/node is refused" {
 	local lower=kit upper
 	for upper in storage outbox consensus apply space requests; do
-		run -1 includes "lib/node/$lower/a.c" "\"lib/node/$upper/$upper.h\""
-		[[ $output == "lib/node/$lower/a.c:2: "*"this file may use only lib/node/$lower"* ]]
+		run -1 includes "lib/node/$lower/$lower.c" "\"lib/node/$upper/$upper.h\""
+		[[ $output == "lib/node/$lower/$lower.c:2: "*"this file may use only lib/node/$lower"* ]]
 		run -1 calls "lib/node/$lower/a.o" "lib/node/$upper/b.o"
-		run -1 includes "lib/node/$upper/a.c" '"lib/node/runtime.h"'
+		run -1 includes "lib/node/$upper/$upper.c" '"lib/node/runtime.h"'
 		run -1 calls "lib/node/$upper/a.o" lib/node/protocol.o
 		run -1 calls "lib/node/$upper/a.o" lib/node/startup/b.o
 		run -1 calls "lib/node/$upper/a.o" cmd/raft-node/b.o
 		lower=$upper
 	done
 	run -1 calls lib/node/keys/a.o lib/node/storage/b.o
+}
+
+@test "each file of lib/node/space may use only the files before it, and only the last ones see struct space" {
+	local space=lib/node/space lower=stall upper
+	for upper in capacity reports quorum verdict clients demand admit snapshot_gate followers register_pass compaction messages; do
+		includes "$space/$upper.c" "\"$space/$lower.h\""
+		calls "$space/$upper.o" "$space/$lower.o"
+		run -1 includes "$space/$lower.h" "\"$space/$upper.h\""
+		run -1 calls "$space/$lower.o" "$space/$upper.o"
+		run -1 includes "$space/$lower.c" "\"$space/instance.h\""
+		run -1 includes "$space/$lower.c" "\"$space/space.h\""
+		run -1 calls "$space/$upper.o" "$space/space.o"
+		lower=$upper
+	done
+	includes "$space/messages.c" "\"$space/instance.h\""
+	run -1 calls "$space/disk.o" "$space/memory.o"
+	run -1 calls "$space/memory.o" "$space/disk.o"
+	run -1 includes "$space/unlisted.c" "\"$space/disk.h\""
+	run -1 includes lib/node/requests/a.c "\"$space/disk.h\""
 }
 
 @test "a module of cmd/simtime may use only the modules below it, by their public headers" {

@@ -1,121 +1,137 @@
-/*
- * demand: limits the memory that requests need beyond their growth of the state, which admit.c judges by their length.
- *
- * A long request has a *peak*: its copies, and the operations of a transaction.  The first node refuses a request whose peak
- * does not fit, even a read or a delete, because its client can split it.  A follower stalls at such an entry, unless the
- * quorum needs it.  A node that accepts a peak first takes back the spare memory that it has lent.
- *
- * Stored replies and timers grow a state that is full.  A leader *claims* their memory from the proposal until the entry is
- * applied, and writes wait while the claims exceed the room.  requests/reply_drop.c then has time to drop replies.
- */
+/* demand: see demand.h. */
+#include "lib/node/space/demand.h"
+#include "lib/base/err.h"
 #include "lib/node/keys/demand.h"
-#include "lib/node/space/state.h"
 
+#include <assert.h>
 #include <sys/param.h>
 
 enum {
 	LONG_REQUEST_BYTES = 64 << 10,
 	LONG_MESSAGE_BYTES = 320 << 10, /* a longer message of a peer has a single entry */
 	COPIES_OF_A_REQUEST = 6,        /* in the input, a queue, the log and the lanes */
-	PEAK_FLOOR_BYTES = 8 << 20,     /* this much always fits, so that the batches of kv and kv-redis delete at any budget */
+	SMALL_PEAK_BYTES = 8 << 20,     /* this much always fits, so that the batches of kv and kv-redis delete at any budget */
 };
+
+struct demand {
+	struct space_context ctx;
+	struct capacity *capacity;
+	struct memory_account *memory;
+	const struct reports *reports;
+	int64_t older, newer;           /* the claims of the entries up to this index, and of the others */
+	uint64_t older_index;
+};
+
+struct demand *demand_new(struct capacity *capacity, const struct reports *reports)
+{
+	struct demand *d = must_calloc(1, sizeof(*d));
+
+	*d = (struct demand){ .ctx = capacity->ctx, .capacity = capacity, .memory = capacity->memory, .reports = reports };
+	return d;
+}
 
 /* --- Peaks --- */
 
 /* The array of operations grows in steps, and so maps up to twice what it uses. */
-static int64_t peak_bytes(const struct space *s, size_t len, uint64_t operation_bytes)
+static int64_t peak_bytes(const struct demand *d, size_t len, uint64_t operation_bytes)
 {
-	if (s->env->options->memory.counts_mappings)
+	if (d->ctx.env->options->memory.counts_mappings)
 		operation_bytes *= 2;
 	return (int64_t)(COPIES_OF_A_REQUEST * (uint64_t)len + operation_bytes);
 }
 
-static bool peak_fits(const struct space *s, int64_t peak)
+static bool peak_fits(const struct demand *d, int64_t peak)
 {
-	return peak <= MAX(space_memory_for_peak(s), PEAK_FLOOR_BYTES);
+	return peak <= MAX(memory_for_peak(d->memory), SMALL_PEAK_BYTES);
 }
 
-int64_t space_peak_of_message(const struct space *s, struct wire_text body)
+int64_t demand_peak_of_message(const struct demand *d, struct wire_text body)
 {
-	if (body.len < LONG_MESSAGE_BYTES || !s->env->options->memory.bytes)
+	if (body.len < LONG_MESSAGE_BYTES || !d->ctx.env->options->memory.bytes)
 		return 0;
-	return peak_bytes(s, body.len, kv_operation_bytes_max(body));
+	return peak_bytes(d, body.len, kv_operation_bytes_max(body));
 }
 
 /* A leader with as little room has judged the entry itself.  Any other learns from the stall whether it needs this node. */
-bool space_follower_avoids_peak(const struct space *s, int64_t peak)
+bool demand_follower_avoids_peak(const struct demand *d, int64_t peak)
 {
-	const struct consensus_view *view = consensus_view(s->consensus);
+	const struct consensus_view *view = consensus_view(d->ctx.consensus);
 
-	return !peak_fits(s, peak) && *view->leader && !view->leads && !s->is_needed && !space_leader_lacks_memory(s);
+	return !peak_fits(d, peak) && *view->leader && !view->leads && !d->reports->is_needed && !reports_leader_lacks_memory(d->reports);
 }
 
-bool space_request_fits(struct space *s, struct wire_text body)
+bool demand_request_fits(struct demand *d, struct wire_text body)
 {
 	const struct kv *keys;
 	int64_t peak;
 
-	if (body.len < LONG_REQUEST_BYTES || !s->env->options->memory.bytes)
+	if (body.len < LONG_REQUEST_BYTES || !d->ctx.env->options->memory.bytes)
 		return true;
-	keys = apply_keys(s->apply);
-	peak = peak_bytes(s, body.len, kv_operation_bytes_max(body));
-	space_measure_if_older(s, FRESH_NS);
-	if (!peak_fits(s, peak))
-		peak = peak_bytes(s, body.len, keys ? kv_demand(keys, body, 0).operation_bytes : 0);
-	if (!peak_fits(s, peak))
+	keys = apply_keys(d->ctx.apply);
+	peak = peak_bytes(d, body.len, kv_operation_bytes_max(body));
+	capacity_measure_if_older(d->capacity, FRESH_NS);
+	if (!peak_fits(d, peak))
+		peak = peak_bytes(d, body.len, keys ? kv_demand(keys, body, 0).operation_bytes : 0);
+	if (!peak_fits(d, peak))
 		return false;
-	space_memory_expect_peak(s, peak);
+	memory_expect_peak(d->memory, peak);
 	return true;
 }
 
 /* --- Claims --- */
 
 /* A write never waits for its own claim alone. */
-bool space_claim_must_wait(const struct space *s, int64_t bytes)
+bool demand_claim_must_wait(const struct demand *d, int64_t bytes)
 {
-	int64_t claimed = s->claims.older + s->claims.newer;
+	int64_t claimed = d->older + d->newer;
 
-	return bytes && claimed && claimed + bytes > space_memory_for_claims(s);
+	return bytes && claimed && claimed + bytes > memory_for_claims(d->memory);
 }
 
-enum space_verdict space_claim(struct space *s, struct space_batch batch, struct wire_text body)
+static void add_claim(struct demand *d, int64_t bytes)
+{
+	int64_t claimed = d->older + d->newer;
+
+	assert(bytes >= 0);
+	assert(!bytes || !claimed || claimed + bytes <= memory_for_claims(d->memory));
+	d->newer += bytes;
+}
+
+enum space_verdict demand_claim(struct demand *d, struct space_batch batch, struct wire_text body, int64_t *wanted)
 {
 	int64_t unapplied, bytes;
 	struct kv_demand demand;
 	const struct kv *keys;
 
 	/* The store itself limits the sum of the replies. */
-	if (s->memory.room > (int64_t)KV_ANSWERS_BYTES_MAX)
+	if (d->memory->below_limit > (int64_t)KV_ANSWERS_BYTES_MAX)
 		return SPACE_ACCEPT;
-	keys = apply_keys(s->apply);
+	keys = apply_keys(d->ctx.apply);
 	if (!keys)
 		return SPACE_ACCEPT;
-	unapplied = space_in_flight(s, batch);
+	unapplied = capacity_in_flight(d->capacity, batch);
 	demand = kv_demand(keys, body, (uint64_t)unapplied);
 	bytes = (int64_t)(demand.reply_bytes + demand.timer_bytes);
-	if (demand.timer_bytes && space_memory_for_claims(s) < 0)
+	if (demand.timer_bytes && memory_for_claims(d->memory) < 0)
 		return SPACE_REFUSE;
-	if (space_claim_must_wait(s, bytes)) {
-		space_want(s, (struct space_write){ .len = body.len });
-		s->wants_no_disk = true;
-		s->claims.wanted = bytes;
+	if (demand_claim_must_wait(d, bytes)) {
+		*wanted = bytes;
 		return SPACE_WAIT;
 	}
-	s->claims.newer += bytes;
+	add_claim(d, bytes);
 	return SPACE_ACCEPT;
 }
 
 /* The measurement has to include what the released claims have become. */
-void space_release_claims(struct space *s)
+void demand_release_claims(struct demand *d)
 {
-	struct claims *c = &s->claims;
-	uint64_t applied = apply_index(s->apply), last = storage_last_index(s->storage);
+	uint64_t applied = apply_index(d->ctx.apply), last = storage_last_index(d->ctx.storage);
 
-	if ((!c->older && !c->newer) || applied < MIN(c->older_index, last))
+	if ((!d->older && !d->newer) || applied < MIN(d->older_index, last))
 		return;
-	c->older = applied < last ? c->newer : 0;
-	c->older_index = last;
-	c->newer = 0;
-	space_measure_memory(s);
-	space_update_memory_low(s);
+	d->older = applied < last ? d->newer : 0;
+	d->older_index = last;
+	d->newer = 0;
+	memory_measure(d->memory);
+	memory_update_low(d->memory);
 }

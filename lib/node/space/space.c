@@ -1,186 +1,193 @@
-/* space: frees space in each turn, as far as that is needed and possible. */
-#include "lib/base/clock.h"
+/* space: creates the modules, orders their turn, and passes the queries about writes and snapshots to them. */
 #include "lib/base/err.h"
-#include "lib/node/space/state.h"
+#include "lib/node/space/instance.h"
+#include "lib/node/space/verdict.h"
 
 #include <stdlib.h>
-#include <sys/param.h>
-
-enum { SHARED_ROOM_FRACTION = 8 };      /* remains after three more clients have taken half each */
-#define IDLE_NS (250 * MS)              /* between measurements without writes */
 
 struct space *space_new(const struct node_env *env, struct storage *storage, const struct outbox *outbox, struct consensus *consensus,
 			struct apply *apply)
 {
 	struct space *s = must_calloc(1, sizeof(*s));
 
-	s->env = env;
-	s->storage = storage;
-	s->outbox = outbox;
-	s->consensus = consensus;
-	s->apply = apply;
-	s->memory.stored_index = UINT64_MAX;
-	s->quorum = (struct room){ ROOM_UNLIMITED, ROOM_UNLIMITED };
+	s->ctx = (struct space_context){ .env = env, .storage = storage, .outbox = outbox, .consensus = consensus, .apply = apply };
+	s->memory = (struct memory_account){ .ctx = s->ctx };
+	s->disk = (struct disk){ .ctx = s->ctx };
+	s->capacity = (struct capacity){ .ctx = s->ctx, .disk = &s->disk, .memory = &s->memory, .stall = &s->stall };
+	s->reports = (struct reports){ .ctx = s->ctx, .capacity = &s->capacity };
+	s->quorum = quorum_new(&s->capacity, &s->reports);
+	s->clients = clients_new(&s->capacity, s->quorum);
+	s->demand = demand_new(&s->capacity, &s->reports);
+	s->admit = admit_new(&s->capacity, s->quorum, s->clients, s->demand);
+	s->gate = snapshot_gate_new(&s->capacity, &s->reports);
+	s->followers = followers_new(&s->disk, &s->reports);
+	s->register_pass = register_pass_new(&s->capacity);
+	s->compaction = compaction_new(&s->capacity, s->admit, s->gate, s->followers, s->register_pass);
 	return s;
 }
 
 void space_free(struct space *s)
 {
+	free(s->compaction);
+	free(s->register_pass);
+	free(s->followers);
+	free(s->gate);
+	free(s->admit);
+	free(s->demand);
+	free(s->clients);
+	free(s->quorum);
 	free(s);
 }
 
 void space_start(struct space *s)
 {
-	s->memory.stored_index = storage_last_index(s->storage);
-	space_measure(s);
+	memory_start(&s->memory);
+	capacity_measure(&s->capacity);
 }
 
-/* --- Freeing space --- */
-
-static bool end_segment(struct space *s)
+void space_measure_memory(struct space *s)
 {
-	storage_end_segment(s->storage);
-	s->segment_end.pending = true;
-	s->segment_end.records = 0;
-	return true;
-}
-
-/* The first records of the new segment are appended after this turn.  It has begun once they are durable. */
-static void poll_segment_end(struct space *s)
-{
-	struct segment_end *end = &s->segment_end;
-
-	if (!end->pending)
-		return;
-	if (!end->records) {
-		end->records = storage_records(s->storage);
-		end->log_bytes = storage_total_bytes(s->storage);
-	}
-	end->pending = storage_records_durable(s->storage) < end->records;
-}
-
-/* A segment that ends early returns its preallocated blocks.  The next one may have such blocks too. */
-static bool release_preallocated(struct space *s)
-{
-	int64_t room = space_snapshot_room(s), unused = space_preallocated(s) - NEW_SEGMENT_BYTES;
-
-	return room < s->measured.needed && room + unused >= s->measured.needed && end_segment(s);
-}
-
-/*
- * A received snapshot frees the old log only if no later entry shares its last segment.  That segment therefore ends when
- * the node stalls, or else when the snapshot has arrived.
- */
-static bool separate_old_log(struct space *s)
-{
-	uint64_t last = storage_last_index(s->storage);
-
-	if (last == s->separated_index || (!space_is_stalled(s) && last != apply_snapshot_status(s->apply).index))
-		return false;
-	if ((int64_t)(storage_total_bytes(s->storage) - s->segment_end.log_bytes) < s->measured.margin / 4 ||
-	    space_free_bytes(s) < NEW_SEGMENT_BYTES)
-		return false;
-	s->separated_index = last;
-	return end_segment(s);
-}
-
-static bool wants_disk(const struct space *s)
-{
-	return s->wanted.len && !s->wants_no_disk;
-}
-
-static bool is_tight(const struct space *s)
-{
-	const struct measurement *m = &s->measured;
-
-	/* A dropped message comes again in a later turn, and must then find the node exhausted still. */
-	return space_headroom(s) < MAX(2 * m->margin + m->largest_register + m->freeable / 2, 2 * (int64_t)s->dropped_bytes);
-}
-
-/* The room that is left for the other clients may be a fraction of the shared room.  Their log must not use it up. */
-static int64_t useful_gain(const struct space *s)
-{
-	return s->measured.needed / STATE_PER_USEFUL_GAIN / (space_shared_room(s) && is_tight(s) ? SHARED_ROOM_FRACTION : 1);
-}
-
-/* True while something is in progress that will free space.  A snapshot has to free enough to be worth its cost. */
-static bool make_room(struct space *s)
-{
-	const struct measurement *m = &s->measured;
-	int64_t least = space_headroom(s) < m->margin / 2 || wants_disk(s) ? m->margin / 4 : m->margin / 2;
-	bool trimming = space_trim_log(s, wants_disk(s) || space_headroom(s) < m->margin);
-
-	if (space_headroom(s) >= m->margin / 2)
-		least = MAX(least, useful_gain(s));
-	if (space_headroom(s) >= m->margin && !wants_disk(s))
-		least = MAX(least, m->rewrite / 4);
-	space_measure(s);
-	if (trimming || m->disk.deleting || m->taking || apply_snapshot_status(s->apply).receiving || s->segment_end.pending)
-		return true;
-	if (m->gain >= least && (space_snapshot_fits(s) ? apply_hurry_snapshot(s->apply) : release_preallocated(s)))
-		return true;
-	return space_is_moving_registers(s) || (space_must_move_registers(s, least) && end_segment(s)) || separate_old_log(s);
-}
-
-/* The log of a low node is about to use the room for a snapshot, so even a small gain is worth one. */
-static void snapshot_while_it_fits(struct space *s)
-{
-	const struct measurement *m = &s->measured;
-
-	if (s->low && !m->taking && space_snapshot_room(s) - m->needed < m->margin / 4 && m->gain >= m->margin / 8 &&
-	    space_snapshot_fits(s))
-		apply_hurry_snapshot(s->apply);
+	memory_measure(&s->memory);
 }
 
 /* --- A turn --- */
 
-/* A simulated run makes many directories, and needs no reserve in them. */
-static void refill_reserve(struct space *s)
+static void measure_if_due(struct space *s)
 {
-	const struct measurement *m = &s->measured;
-	int64_t size = s->env->options->lockstep ? 0 : m->margin, missing = size - (int64_t)m->disk.reserve;
-	int64_t spare;
+	if (admit_is_waiting(s->admit) || (s->memory.is_low && apply_index(s->ctx.apply) != s->memory.applied))
+		capacity_measure(&s->capacity);
+	else if (storage_pending_bytes(s->ctx.storage) || apply_is_behind(s->ctx.apply))
+		capacity_measure_if_older(&s->capacity, FRESH_NS);
+	else
+		capacity_measure_if_older(&s->capacity, IDLE_NS);
+}
 
-	if (s->env->options->is_volatile || s->env->now_ns < s->refill_ns || (missing <= 0 && !m->disk.denied))
-		return;
-	spare = (int64_t)MIN(m->disk.free, ROOM_UNLIMITED) + MIN(space_preallocated(s), 0) - m->needed - m->rewrite;
-	if (spare < missing || apply_snapshot_status(s->apply).taking)
-		return;
-	s->refill_ns = s->env->now_ns + IDLE_NS;
-	store_reserve_grow(storage_store(s->storage), (uint64_t)size);
-	space_measure(s);
+static void review_stall(struct space *s)
+{
+	struct stall *stall = &s->stall;
+
+	stall_note_progress(stall, apply_index(s->ctx.apply), consensus_view(s->ctx.consensus)->leads);
+	if (stall->dropping && verdict_entries_fit(&s->capacity, &s->reports, stall->dropped_bytes) &&
+	    !demand_follower_avoids_peak(s->demand, stall->dropped_peak))
+		stall_set_dropping(stall, false);
 }
 
 void space_turn(struct space *s)
 {
-	const struct measurement *m = &s->measured;
-	struct store *store = storage_store(s->storage);
-	bool waited = s->wanted.len;
+	bool waited = admit_is_waiting(s->admit), is_exhausted;
 
-	space_release_claims(s);
-	snapshot_while_it_fits(s);
-	if (s->wanted.len || (s->memory.is_low && apply_index(s->apply) != s->memory.applied))
-		space_measure(s);
-	else
-		space_measure_if_older(s, storage_pending_bytes(s->storage) || apply_is_behind(s->apply) ? FRESH_NS : IDLE_NS);
-	poll_segment_end(s);
-	refill_reserve(s);
-	store_allow_spare(store, space_headroom(s) > 2 * m->margin + 4 * (int64_t)store_segment_bytes(store));
-	s->is_short = wants_disk(s) || is_tight(s);
-	s->exhausted = s->is_short && !make_room(s);
-	s->lacks_snapshot &= apply_index(s->apply) == s->lacks_since && !consensus_view(s->consensus)->leads;
-	if (!s->lacks_snapshot)
-		s->too_large_index = 0;
-	s->dropping = s->dropping && (!space_entries_fit(s, s->dropped_bytes) || space_follower_avoids_peak(s, s->dropped_peak));
-	s->low = space_is_stalled(s) || (space_headroom(s) < m->margin && (s->low || s->exhausted));
-	space_log_shortage(s);
-	space_note_commit(s);
-	space_update_quorum(s, space_needed_room(s, (struct space_write){ .grows = true }));
-	space_update_clients(s);
-	space_help_stalled_followers(s);
-	if (waited && !space_claim_must_wait(s, s->claims.wanted) &&
-	    space_verdict(s, (struct space_batch){ 0 }, s->wanted) != SPACE_WAIT) {
-		s->wanted.len = 0;
-		env_repeat_turn(s->env);
-	}
+	demand_release_claims(s->demand);
+	compaction_snapshot_while_it_fits(s->compaction);
+	measure_if_due(s);
+	is_exhausted = !compaction_turn(s->compaction);
+	review_stall(s);
+	capacity_update_low(&s->capacity, is_exhausted);
+	quorum_note_commit(s->quorum);
+	quorum_update(s->quorum, disk_needed_room(&s->disk, (struct space_write){ .grows = true }));
+	clients_update(s->clients);
+	followers_help_stalled(s->followers);
+	if (waited)
+		admit_review_wait(s->admit);
+}
+
+/* --- Writes --- */
+
+bool space_is_scarce(struct space *s, struct space_batch batch, size_t len)
+{
+	struct capacity *c = &s->capacity;
+	struct space_write growing = { .len = len, .grows = true };
+
+	capacity_measure_if_older(c, FRESH_NS);
+	if (!s->reports.count && !c->is_low && capacity_in_flight(c, batch) + write_cost(len, false) < c->plenty)
+		return false;
+	growing.leaves = capacity_shared_room(c);
+	return verdict_of_write(c, s->quorum, batch, growing) != SPACE_ACCEPT ||
+	       verdict_of_node(c, batch, (struct space_write){ .len = len }) != SPACE_ACCEPT;
+}
+
+struct space_write space_write_of(const struct space *s, uint64_t client, size_t len, bool grows)
+{
+	return clients_write_of(s->clients, client, len, grows);
+}
+
+enum space_verdict space_admit(struct space *s, struct space_batch batch, struct space_write w)
+{
+	return admit_write(s->admit, batch, w);
+}
+
+bool space_follows_growth(const struct space *s)
+{
+	return clients_follow_growth(s->clients);
+}
+
+void space_note_applied(struct space *s, uint64_t client)
+{
+	clients_note_applied(s->clients, client);
+}
+
+bool space_has_added(const struct space *s, uint64_t client)
+{
+	return clients_have_added(s->clients, client);
+}
+
+void space_note_growth(struct space *s, uint64_t client, int64_t bytes)
+{
+	clients_note_growth(s->clients, client, bytes);
+}
+
+enum space_verdict space_claim(struct space *s, struct space_batch batch, struct wire_text body)
+{
+	return admit_claim(s->admit, batch, body);
+}
+
+bool space_request_fits(struct space *s, struct wire_text body)
+{
+	return demand_request_fits(s->demand, body);
+}
+
+bool space_is_freeing(const struct space *s)
+{
+	return admit_is_waiting(s->admit);
+}
+
+bool space_log_fits(const struct space *s, size_t bytes)
+{
+	return disk_log_fits(&s->disk, bytes);
+}
+
+int64_t space_log_room(const struct space *s)
+{
+	return capacity_room(&s->capacity).log;
+}
+
+/* --- Snapshots --- */
+
+bool space_snapshot_fits(const struct space *s)
+{
+	return snapshot_gate_fits(s->gate);
+}
+
+bool space_snapshot_may_start(const struct space *s)
+{
+	return snapshot_gate_may_start(s->gate);
+}
+
+bool space_snapshot_is_blocked(const struct space *s)
+{
+	return snapshot_gate_is_blocked(s->gate);
+}
+
+bool space_snapshot_may_write(struct space *s, uint64_t received, size_t bytes)
+{
+	return snapshot_gate_may_write(s->gate, received, bytes);
+}
+
+void space_snapshot_ended(struct space *s, uint64_t estimate, uint64_t bytes, bool complete)
+{
+	snapshot_gate_ended(s->gate, estimate, bytes, complete);
+}
+
+uint64_t space_memory_for_backups(const struct space *s)
+{
+	return memory_for_backups(&s->memory);
 }

@@ -1,29 +1,37 @@
 /*
  * space: keeps a node alive when its disk or its memory fills up.  It decides which writes, messages and snapshots fit.
  *
- * The directory holds a snapshot and the log after it.  Only the next snapshot frees that log, so the node keeps space
- * for one.  These terms are used:
+ * All modules of this directory use these terms:
  *
- *     headroom    the free space beyond what the next snapshot needs, and the moving of old registers (registers.c)
- *     reserve     a file that holds back some space, and that shrinks when the disk is otherwise full
- *     floor       the last few kilobytes, which clients' writes never use
- *     room        the bytes that a node can still accept, as it reports them to its peers
+ *     room            the bytes that a node can still accept for a purpose, such as its state, its log or a snapshot
+ *     margin          the bytes by which one write may exceed the room for the state; the disk and the memory each have one
+ *     low             a node that has used up its room for the state, and refuses writes that can grow it
+ *     stalled         a follower that has stopped following the log, because entries or a snapshot did not fit
+ *
+ *   of the disk:
+ *     headroom        the free space beyond what the next snapshot and the moving of old registers need
+ *     reserve file    a file that holds back some space, and that shrinks when the disk is otherwise full
+ *     floor           the last few kilobytes, which clients' writes never use
+ *     exhausted       a node that is short of headroom, and has no way to free more
+ *
+ *   of the memory:
+ *     budget reserve  the part of the budget beyond the state's limit (lib/node/kit/budget.h)
+ *     ceiling         the size, within the budget reserve, up to which a follower or an acceptor lets its state grow
+ *     peak            the memory that a long request needs while it is handled: its copies, and a transaction's operations
+ *     claim           the memory that a leader sets aside for a write's stored reply and timers, until the entry is applied
  *
  * As the headroom shrinks, the node
  *
- *  1. drops the log before its snapshot, and takes the next snapshot early.  Writes wait until that is done;
- *  2. becomes low if neither helps.  A low leader refuses writes that can grow the state;
- *  3. refuses all writes, or as a follower drops entries, once the log has used up the reserve too.
+ *  1. drops the log before its snapshot, and takes the next snapshot early.  Writes wait until that is done (compaction.h);
+ *  2. becomes low once it is exhausted;
+ *  3. refuses all writes, or as a follower stalls, once the log has used up the reserve file too.
  *
- * A leader also applies these rules to the quorum that has the most room (peers.c).  A follower outside that quorum drops
- * entries already when they would use the room for a snapshot, so that it can return with one (followers.c).
- *
- * The room for the state is also limited by the memory budget (memory.c).  A node that is low on memory refuses the same
- * writes, and a follower without memory stalls in the same way.  demand.c limits long requests and long replies.
- * Under rights, clients.c keeps the last of the room from the client that has filled the store.
+ * The memory budget also limits the room for the state (memory.h).  A leader applies the same rules to the quorum that has the
+ * most room (quorum.h).  A follower outside that quorum stalls already when entries would use the room for a snapshot, so that
+ * it can return with one (followers.h).  lib/modules has the order of the modules.
  *
  * Invariants:
- * - The log grows only into space that was free at the last measurement, and a floor remains for elections.
+ * - The log grows only into space that was free at the last measurement, and the floor remains for elections (verdict.h).
  * - Writes wait for a follower for at most one election timeout per snapshot.
  * - This module decides only whether a write is proposed or a message is dropped, never whether an entry is committed.
  */
@@ -31,6 +39,7 @@
 #define NODE_SPACE_SPACE_H
 
 #include "lib/node/apply/apply.h"
+#include "lib/node/space/types.h"
 
 struct space;
 
@@ -46,18 +55,6 @@ void space_measure_memory(struct space *);
 void space_put_status(struct space *, json_t *status);
 
 /* --- Writes --- */
-
-/* The writes that the leader has accepted in this turn, and has not appended to the log yet. */
-struct space_batch { size_t count, bytes; };
-
-struct space_write {
-	size_t len;
-	bool grows;                     /* it can make the state larger */
-	uint64_t client;
-	int64_t leaves;                 /* the room that must remain for other clients; it then cannot use the margin either */
-};
-
-enum space_verdict { SPACE_ACCEPT, SPACE_WAIT, SPACE_REFUSE };
 
 /* A quick test.  False if every write of this length is accepted, so that space_admit need not be called. */
 bool space_is_scarce(struct space *, struct space_batch, size_t len);
@@ -99,19 +96,16 @@ bool space_register_may_be_added(const struct space *);
 /* True if this old record may be written again, so that its segment can be dropped. */
 bool space_may_move_register(const struct space *, struct store_pos record, size_t bytes);
 /* True once after the node has ended a segment in order to move the oldest register. */
-bool space_claim_register_move(struct space *);
+bool space_take_register_move(struct space *);
 
 /* --- Peers --- */
 
 /* True if a message of the protocol has to be dropped, because its content cannot be stored. */
 bool space_must_drop(struct space *, const struct wire_line *);
-/* True if this node has stopped following the log for lack of space. */
 bool space_is_stalled(const struct space *);
 /* Adds this node's room to a message, unless it has plenty. */
 void space_put_room(struct space *, const char *peer, struct buf *message);
-/* Stores these fields of a peer's message.  If they are absent, the peer has plenty of room. */
-#define SPACE_FIELD_NAMES "state_room", "log_room", "memory_budget", "snapshot_room", "backlog", "dispensable"
-enum { SPACE_FIELDS = 6 };
+/* Stores the SPACE_FIELD_NAMES of a peer's message.  If they are absent, the peer has plenty of room. */
 void space_note_room(struct space *, struct wire_text peer, const struct wire_value field[SPACE_FIELDS]);
 /* True if some peer has sent such fields, so that space_note_room must also see messages without the fields. */
 bool space_has_reports(const struct space *);

@@ -1,0 +1,75 @@
+/*
+ * memory: measures the state against the node's budget, which lib/node/kit/budget.h divides.  As the state grows, the node
+ *
+ *  1. shortens its history and its queues, which have borrowed the spare memory;
+ *  2. becomes low at the state's limit;
+ *  3. as a follower that the quorum does not need, stalls at the ceiling.  Nodes with equal budgets never get there, because
+ *     their leader is low first.
+ *
+ * With --volatile, the log and the snapshots are in memory too.  The room beside the state is then the node's disk.
+ *
+ * Invariants: without a budget, the room is unlimited.  A node that is low on memory has no room.
+ */
+#ifndef NODE_SPACE_MEMORY_H
+#define NODE_SPACE_MEMORY_H
+
+#include "lib/node/space/host_memory.h"
+
+#define MEMORY_REMEDY "delete keys or raise the limit"
+
+/* The last measurement. */
+struct memory_account {
+	struct space_context ctx;
+	struct host_memory host;
+	uint64_t applied;               /* the index at that time */
+	int64_t state;                  /* see budget.h */
+	int64_t data;                   /* the state without the sessions */
+	int64_t value_copies;           /* the part of the state that is kept free for the copies of its largest value */
+	int64_t session_copies;         /* the same for its largest session */
+	uint64_t recent_largest;        /* the size of the largest value; if that is deleted, it counts until this time */
+	uint64_t recent_until_ns;
+	int64_t files;                  /* of --volatile */
+	int64_t below_limit;            /* the bytes up to the state's limit; negative above it */
+	int64_t margin;
+	/* The memory per byte of a snapshot: of this state, and of the last one from a peer that was too large. */
+	double per_snapshot_byte, per_offered_byte;
+	bool is_low;
+	int64_t low_data;               /* `data` when there last was no room */
+	int64_t expected_peak;          /* the spare memory that long requests may need until this time */
+	uint64_t expected_until_ns;
+};
+
+/* Call it when the directory is loaded. */
+void memory_start(struct memory_account *);
+/* Also sets the limits that follow from the spare memory.  Only the second function changes `is_low`. */
+void memory_measure(struct memory_account *);
+void memory_update_low(struct memory_account *);
+/* True with --volatile, unless the limit ignores files in memory.  The second function then stands in for the disk. */
+bool memory_holds_files(const struct memory_account *);
+void memory_measure_as_disk(const struct memory_account *, struct store_space *);
+
+/* The room for the state, and how much of it a growing write needs. */
+int64_t memory_room(const struct memory_account *);
+int64_t memory_needed(const struct memory_account *, struct space_write);
+/* For a write that grows the state. */
+enum space_verdict memory_verdict(const struct memory_account *, int64_t in_flight, struct space_write);
+/* While less than this is in flight, every write fits, and leaves this much room. */
+int64_t memory_plenty(const struct memory_account *, int64_t leaves);
+/* The advice for a refusal or a warning.  It ends with MEMORY_REMEDY. */
+const char *memory_remedy(const struct memory_account *);
+
+/* The room for the peak of one request, for claims, and for all open backups. */
+int64_t memory_for_peak(const struct memory_account *);
+int64_t memory_for_claims(const struct memory_account *);
+uint64_t memory_for_backups(const struct memory_account *);
+/* Takes back the spare memory that such a peak needs. */
+void memory_expect_peak(struct memory_account *, int64_t bytes);
+
+int64_t memory_below_ceiling(const struct memory_account *);
+bool memory_fits_backlog(const struct memory_account *, uint64_t bytes);
+/* True if a peer's snapshot with this many bytes and records can be loaded.  If not, its density counts until it is forgotten. */
+bool memory_fits_snapshot(struct memory_account *, uint64_t bytes, uint64_t lines);
+void memory_forget_offered_snapshot(struct memory_account *);
+int64_t memory_largest_snapshot(const struct memory_account *);
+
+#endif

@@ -1,0 +1,103 @@
+/* messages: drops a peer's message whose content cannot be stored, and exchanges the reports of room. */
+#include "lib/node/space/instance.h"
+#include "lib/node/space/verdict.h"
+
+#include <assert.h>
+
+/* --- Entries and snapshots --- */
+
+/* Records can be several times as long as the values of a message. */
+static size_t stored_bytes(const struct wire_value *list)
+{
+	struct wire_value item;
+	struct wire_walk walk;
+	size_t bytes = 0;
+
+	if (list->kind == WIRE_OTHER && wire_walk_init(&walk, list->json))
+		while (wire_walk_next(&walk, &item))
+			bytes += item.json.len + RECORD_BYTES;
+	return bytes;
+}
+
+/* An idle node's measurement is old.  If the disk has filled since, the reserve file holds only a short message. */
+static bool has_plenty(struct space *s, size_t len)
+{
+	if ((int64_t)len > s->disk.margin / 8)
+		capacity_measure_if_older(&s->capacity, FRESH_NS);
+	return disk_headroom(&s->disk) > 16 * (s->disk.margin + (int64_t)len) &&
+	       (int64_t)len < memory_plenty(&s->memory, capacity_shared_room(&s->capacity));
+}
+
+static bool must_drop_entries(struct space *s, size_t bytes, int64_t peak)
+{
+	stall_note_entries(&s->stall, storage_last_index(s->ctx.storage), bytes, peak);
+	if (disk_headroom(&s->disk) < verdict_entries_cost(&s->capacity, &s->reports, bytes) && !s->capacity.is_exhausted) {
+		admit_wait_for_disk(s->admit, bytes);
+		return true;
+	}
+	stall_set_dropping(&s->stall, !verdict_entries_fit(&s->capacity, &s->reports, bytes) ||
+			   demand_follower_avoids_peak(s->demand, peak));
+	if (s->stall.dropping)
+		return true;
+	/* Entries leave half of the floor for votes and restarts. */
+	assert((int64_t)bytes <= disk_above_floor(&s->disk) + disk_floor(&s->disk) / 2);
+	memory_expect_peak(&s->memory, peak);
+	return false;
+}
+
+bool space_must_drop(struct space *s, const struct wire_line *line)
+{
+	/* ACCEPTED is the list of a Paxos promise, whose values the winner of the election stores. */
+	enum { ENTRIES, VALUES, ACCEPTED, INSTANCE, DATA, SNAPSHOT_INDEX, FIELDS };
+	struct wire_value field[FIELDS];
+	int64_t peak = demand_peak_of_message(s->demand, line->body);
+	uint64_t index = 0;
+	size_t bytes;
+
+	if (!peak && !s->stall.dropping && !snapshot_gate_awaits_retry(s->gate) && has_plenty(s, line->body.len))
+		return false;
+	capacity_measure_if_older(&s->capacity, FRESH_NS);
+	/* Any message can append a vote, and the floor has room for only so many. */
+	if (disk_above_floor(&s->disk) + disk_floor(&s->disk) < disk_floor(&s->disk) / 4)
+		return true;
+	wire_line_body(WIRE_NAMES("entries", "values", "accepted", "instance", "data", "last_included_index"), line, field);
+	/* Only the driver knows what a message about a register will log: see space_admit_register. */
+	if (field[INSTANCE].kind != WIRE_ABSENT)
+		memory_expect_peak(&s->memory, peak);
+	if (line->in_reply_to.kind != WIRE_ABSENT || field[INSTANCE].kind != WIRE_ABSENT)
+		return false;
+	wire_u64(&field[SNAPSHOT_INDEX], &index);
+	if (field[DATA].kind != WIRE_ABSENT)
+		return !snapshot_gate_may_receive(s->gate, index);
+	bytes = stored_bytes(&field[ENTRIES]) + stored_bytes(&field[VALUES]) + stored_bytes(&field[ACCEPTED]);
+	return bytes && must_drop_entries(s, bytes, peak);
+}
+
+bool space_is_stalled(const struct space *s)
+{
+	return stall_is_active(&s->stall);
+}
+
+/* --- Reports --- */
+
+void space_put_room(struct space *s, const char *peer, struct buf *message)
+{
+	reports_put(&s->reports, peer, message);
+}
+
+void space_note_room(struct space *s, struct wire_text peer, const struct wire_value field[SPACE_FIELDS])
+{
+	/* The next entries for this peer may leave before the end of the turn. */
+	if (reports_receive(&s->reports, peer, field))
+		quorum_update(s->quorum, (struct room){ 0 });
+}
+
+bool space_has_reports(const struct space *s)
+{
+	return s->reports.count > 0 || s->reports.dispensable_epoch || s->reports.is_needed;
+}
+
+bool space_may_send_entries(struct space *s, const char *peer)
+{
+	return reports_may_send_entries(&s->reports, peer);
+}

@@ -1,0 +1,62 @@
+/*
+ * reports: the room that the nodes report to each other.
+ *
+ * A node with little room adds two fields to each message that it sends to another node:
+ *
+ *     {"type":"append_entries_ok",...,"state_room":0,"log_room":3145728}
+ *
+ * A message without them means plenty of room.  Older releases ignore the fields and never send them.  A node whose room is
+ * limited by its memory adds `memory_budget`, for the text of refusals.
+ *
+ * A stalled node adds `snapshot_room`, the size of the largest snapshot that would help it (followers.h).  A leader adds
+ * "dispensable":true to its messages to a node with little room, while a quorum without that node has room and commits.
+ * Otherwise it adds `backlog`.  Such a node keeps its room for a snapshot, unless it is needed and the backlog fits.
+ *
+ * Invariants: a report counts for at most REPORT_TIMEOUTS election timeouts.  A node never reports negative room.
+ */
+#ifndef NODE_SPACE_REPORTS_H
+#define NODE_SPACE_REPORTS_H
+
+#include "lib/node/space/capacity.h"
+
+enum { REPORT_TIMEOUTS = 10 };
+
+struct peer_report {
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct room room;
+	uint64_t memory_budget;         /* if memory, and not the disk, limits that room; else 0 */
+	int64_t snapshot_room;          /* the largest snapshot that a stalled peer can receive and keep; else 0 */
+	bool dispensable;               /* this node leads a quorum that has room without the peer */
+	uint64_t backlog;               /* otherwise: the bytes that the peer has to log in order to catch up */
+	uint64_t reported_ns;
+	uint64_t probe_ns;              /* when a stalled peer is next sent entries */
+};
+
+struct reports {
+	struct space_context ctx;
+	const struct capacity *capacity;
+	size_t count;
+	struct peer_report peer[MEMBERS_MAX];   /* those with little room */
+	uint64_t dispensable_epoch;     /* the leader of this epoch has no use for this node; 0: none has stated that */
+	bool is_needed;                 /* the leader needs this node, which has had room for its backlog */
+};
+
+/* Adds this node's fields to a message for the peer. */
+void reports_put(struct reports *, const char *peer, struct buf *message);
+/* Sets the fields that the messages for `peer[position]` have from now on. */
+void reports_advise(struct reports *, size_t position, bool dispensable, uint64_t backlog);
+/* Stores the fields of a peer's message.  True if the peer has had plenty of room until now, and no longer has. */
+bool reports_receive(struct reports *, struct wire_text peer, const struct wire_value field[SPACE_FIELDS]);
+void reports_forget_old(struct reports *);
+
+/* Unlimited for a peer without a report. */
+struct room reports_peer_room(struct reports *, const char *name);
+int64_t reports_peer_snapshot_room(struct reports *, const char *name);
+/* False if a message with entries should be left out, because the peer is stalled. */
+bool reports_may_send_entries(struct reports *, const char *peer);
+/* True if the leader has room without this node, or if this node has no room to catch up with it. */
+bool reports_self_is_dispensable(const struct reports *);
+/* True if the leader has reported little room in a budget that is not larger than this node's. */
+bool reports_leader_lacks_memory(const struct reports *);
+
+#endif

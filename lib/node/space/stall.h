@@ -1,0 +1,36 @@
+/*
+ * stall: records that this node is stalled, and on what: entries that it has dropped, or a peer's snapshot that it has abandoned.
+ *
+ * Invariant: the size of the dropped entries is that of the largest message since the log last advanced.
+ */
+#ifndef NODE_SPACE_STALL_H
+#define NODE_SPACE_STALL_H
+
+#include "lib/node/space/context.h"
+
+struct stall {
+	bool dropping;                  /* the node has dropped entries, and has not accepted any since */
+	size_t dropped_bytes;           /* the room that the largest message has needed since the log reached this index */
+	int64_t dropped_peak;           /* the same for its peak */
+	uint64_t dropped_index;
+	bool lacks_snapshot;            /* the node has abandoned a snapshot that a peer was sending */
+	uint64_t lacks_since;           /* the applied index at that time */
+	uint64_t too_large_index;       /* that snapshot would exceed the memory, so a retry is useless; else 0 */
+};
+
+static inline bool stall_is_active(const struct stall *s)
+{
+	return s->dropping || s->lacks_snapshot;
+}
+
+/* A message with entries has arrived while the log ends at this index. */
+void stall_note_entries(struct stall *, uint64_t last_index, size_t bytes, int64_t peak);
+void stall_set_dropping(struct stall *, bool dropping);
+/* The peer's snapshot with this index exceeds the memory. */
+void stall_note_too_large(struct stall *, uint64_t index);
+/* The peer's snapshot with this index was completed or abandoned. */
+void stall_note_snapshot(struct stall *, uint64_t index, bool complete, uint64_t applied);
+/* A node that leads, or has applied further entries, no longer lacks the snapshot. */
+void stall_note_progress(struct stall *, uint64_t applied, bool leads);
+
+#endif
