@@ -1,12 +1,10 @@
 /* host_memory: see host_memory.h. */
 #include "lib/node/space/host_memory.h"
-#include "lib/base/os/allocator.h"
 #include "lib/base/os/headroom.h"
 
 #include <sys/param.h>
 
 enum { SMALL_STATE_RESERVE_BYTES = 48 << 20 };
-static const uint64_t TRIM_PERIOD_NS = 250 * MS;
 
 void host_memory_start(struct host_memory *h, uint64_t last_index)
 {
@@ -38,10 +36,5 @@ void host_memory_update(struct host_memory *h, const struct space_context *ctx, 
 	needed_reserve = MIN(reserve, MAX(SMALL_STATE_RESERVE_BYTES, use.state / 2));
 	h->held = (int64_t)headroom_resident_bytes() + use.files;
 	available = announce(h, ctx, (uint64_t)MIN(use.state + use.files + use.expected_peak / 2 * 3 + needed_reserve, budget));
-	/* The budget reserve does not cover the freed blocks that malloc keeps. */
-	if (h->held > use.state + use.files + MAX(use.below_limit, 0) + reserve / 3 * 2 && ctx->env->now_ns >= h->trim_ns) {
-		h->trim_ns = ctx->env->now_ns + TRIM_PERIOD_NS;
-		allocator_trim();
-	}
 	h->taken = MAX(budget - (reserve - needed_reserve) - available, 0);
 }

@@ -16,13 +16,12 @@
 struct host_memory {
 	int64_t taken;
 	int64_t held;                   /* the resident memory and the files; 0 unless the host is limited */
-	uint64_t trim_ns;               /* the earliest time for the next trim of the heap */
 	bool is_loaded, is_restored;    /* the directory is loaded; its log is applied up to this index */
 	uint64_t stored_index;
 };
 
 /* The node's use of its budget, as struct memory_account has it. */
-struct budget_use { int64_t state, files, expected_peak, below_limit; };
+struct budget_use { int64_t state, files, expected_peak; };
 
 /* Call it when the directory is loaded. */
 void host_memory_start(struct host_memory *, uint64_t last_index);

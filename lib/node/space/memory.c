@@ -131,7 +131,7 @@ void memory_measure(struct memory_account *m)
 	m->session_copies = bytes_for_session(m, store.largest_session);
 	m->state += m->session_copies;
 	m->files = file_bytes(m);
-	host_memory_update(&m->host, &m->ctx, (struct budget_use){ m->state, m->files, m->expected_peak, m->below_limit });
+	host_memory_update(&m->host, &m->ctx, (struct budget_use){ m->state, m->files, m->expected_peak });
 	m->below_limit = limit(m) - m->state - m->files - m->host.taken;
 	m->per_snapshot_byte = keys ? (double)store.state / (double)kv_snapshot_bytes(keys) : 0;
 	set_limits(m, keys, (int64_t)store.gaps);
