@@ -58,6 +58,9 @@ begin_move() {
 	begin_move n2 "$newest"
 	salvages n?
 	has_newest_balance
+	sed -i 's/^908a/0000/' n[12]/rejoining.part
+	salvages n?
+	has_newest_balance
 }
 
 @test "damage before the needed position is harmless on every node, and after it is a loss" {

@@ -291,12 +291,12 @@ setup() {
 	mv n3 former
 	"$NODE" --id n3 --nodes n1,n2,n3 --data n3 </dev/null >/dev/null
 	mv former n3/damaged
+	mkdir n3/damaged.2
 	damage k3 n1
 	echo '908a52d3 {"aside":"damagee"}' >n3/rejoining
 	salvages n1 n3
 	assert_output --regexp "the marker of a rejoin in 'n3' is damaged: .* 'n3/damaged'"
 	has_keys 5
-	mkdir n3/damaged.2
 	echo '908a52d3 {"aside":"damaged"}' >n3/rejoining
 	salvages n1 n3
 	refute_output --partial marker

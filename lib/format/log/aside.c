@@ -82,43 +82,6 @@ bool aside_is_marked(const char *path)
 	return has_file(path, ASIDE_MARKER) || aside_is_moving(path);
 }
 
-static void note_highest_number(void *highest, const char *name)
-{
-	unsigned number;
-	char rest;
-
-	if (sscanf(name, MOVED_NAME ".%9u%c", &number, &rest) == 1 && number > *(unsigned *)highest)
-		*(unsigned *)highest = number;
-}
-
-/* A marker that was created by hand is empty. */
-static bool has_content(int directory, const char *path)
-{
-	struct stat st;
-
-	return !fstatat(directory, path, &st, 0) && st.st_size > 0;
-}
-
-enum aside_state aside_locate(const char *path, char name[static FOLDER_NAME_BYTES_MAX])
-{
-	struct folder f = { .fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) };
-	enum aside_state state = ASIDE_MOVED;
-	unsigned highest = 0;
-
-	if (read_marker(f.fd, MOVING_MARKER, name)) {
-		state = ASIDE_MOVING;
-	} else if (!read_marker(f.fd, ASIDE_MARKER, name)) {
-		if (has_content(f.fd, ASIDE_MARKER) || has_content(f.fd, MOVING_MARKER)) {
-			state = ASIDE_MARKER_DAMAGED;
-			(void)!folder_list(&f, note_highest_number, &highest);
-		}
-		snprintf(name, FOLDER_NAME_BYTES_MAX, highest ? MOVED_NAME ".%u" : MOVED_NAME, highest);
-	}
-	if (f.fd >= 0)
-		close(f.fd);
-	return state;
-}
-
 static int write_marker(struct folder *f, const char *name, struct store_report *report)
 {
 	char json[MARKER_BYTES - RECORD_EXTRA_BYTES], line[MARKER_BYTES];
@@ -148,6 +111,61 @@ static void close_subdirectory(struct folder *sub)
 	if (sub->fd >= 0)
 		close(sub->fd);
 	free(sub->path);
+}
+
+/* --- Locating --- */
+
+struct guess {
+	struct folder *folder;
+	unsigned number;                /* 0: none */
+};
+
+static int stop_at_file(struct visit *v, const char *name)
+{
+	(void)v;
+	(void)name;
+	return 1;
+}
+
+static void consider_subdirectory(void *ctx, const char *name)
+{
+	struct guess *guess = ctx;
+	struct store_report ignored;
+	struct folder sub;
+	unsigned number;
+	char rest;
+
+	if (sscanf(name, MOVED_NAME ".%9u%c", &number, &rest) != 1 || number <= guess->number)
+		return;
+	if (open_subdirectory(guess->folder, name, &sub) && visit_files(&sub, stop_at_file, NULL, &ignored))
+		guess->number = number;
+	close_subdirectory(&sub);
+}
+
+/* A marker that was created by hand, or on a full disk, is empty. */
+static bool has_content(int directory, const char *path)
+{
+	struct stat st;
+
+	return !fstatat(directory, path, &st, 0) && st.st_size > 0;
+}
+
+struct aside_place aside_locate(const char *path)
+{
+	struct folder f = { .fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) };
+	struct aside_place place = { .is_moving = has_content(f.fd, MOVING_MARKER) };
+	const char *marker = place.is_moving ? MOVING_MARKER : ASIDE_MARKER;
+	struct guess guess = { &f, 0 };
+
+	if (!read_marker(f.fd, marker, place.name)) {
+		place.is_guess = has_content(f.fd, marker);
+		if (place.is_guess)
+			(void)!folder_list(&f, consider_subdirectory, &guess);
+		snprintf(place.name, sizeof(place.name), guess.number ? MOVED_NAME ".%u" : MOVED_NAME, guess.number);
+	}
+	if (f.fd >= 0)
+		close(f.fd);
+	return place;
 }
 
 /* --- Making room --- */

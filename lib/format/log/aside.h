@@ -29,14 +29,15 @@ bool aside_is_marked(const char *path);
 /* True if a crash has interrupted steps 1 to 3.  Call aside_move before the store is opened. */
 bool aside_is_moving(const char *path);
 
-enum aside_state {
-	ASIDE_MOVED,                    /* also without a marker */
-	ASIDE_MOVING,                   /* the files are divided between the directory and the subdirectory */
-	ASIDE_MARKER_DAMAGED,           /* the name is a guess: that with the highest number */
+/* The subdirectory with the files of an unfinished rejoin.  It may not exist. */
+struct aside_place {
+	char name[FOLDER_NAME_BYTES_MAX];
+	bool is_moving;                 /* the files may be divided between the directory and the subdirectory */
+	bool is_guess;                  /* the marker is damaged: of the subdirectories with files, this has the highest number */
 };
 
-/* Names the subdirectory with the files of an unfinished rejoin, which may not exist.  The directory need not be locked. */
-enum aside_state aside_locate(const char *path, char name[static FOLDER_NAME_BYTES_MAX]);
+/* The directory at this path need not be locked. */
+struct aside_place aside_locate(const char *path);
 
 /* Reports a file or a subdirectory that was deleted for lack of room. */
 typedef void aside_deleted_fn(const char *directory, const char *name);

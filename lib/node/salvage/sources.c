@@ -66,9 +66,8 @@ static void add_operand(struct sources *all, const char *path)
 
 static void add_former_files(struct sources *all, struct source *parent)
 {
-	char name[FOLDER_NAME_BYTES_MAX];
-	enum aside_state state = aside_locate(parent->path, name);
-	char *path = path_of(parent->path, name);
+	struct aside_place place = aside_locate(parent->path);
+	char *path = path_of(parent->path, place.name);
 	struct source *former;
 	struct stat st;
 
@@ -76,14 +75,14 @@ static void add_former_files(struct sources *all, struct source *parent)
 		free(path);
 		return;
 	}
-	if (state == ASIDE_MARKER_DAMAGED)
+	if (place.is_guess)
 		warn("the marker of a rejoin in '%s' is damaged: assuming that the node's former files are in '%s'", parent->path, path);
 	if (find_directory(all, &st))
 		free(path);
 	else
 		add_source(all, path, true);
 	former = find_directory(all, &st);
-	if (state != ASIDE_MOVING || !former)
+	if (!place.is_moving || !former)
 		return;
 	remains_share_sum(parent->files, former->files);
 	former->origin = parent->origin;
