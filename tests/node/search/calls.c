@@ -173,8 +173,7 @@ static void judge_read(struct call *c)
 	uint64_t at;
 	json_t *right;
 
-	if (code_of(c->reply) == TIMEOUT ||
-	    (code_of(c->reply) == UNAVAILABLE && !strstr(string_of(field(c->reply, "text")), "request needs")))
+	if (code_of(c->reply) == TIMEOUT || (code_of(c->reply) == UNAVAILABLE && !has_reason(c->reply, "missing_needs")))
 		return;
 	at = source_of(c);
 	if (at < c->low && !json_is_true(field(c->request, "stale")))

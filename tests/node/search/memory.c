@@ -47,7 +47,7 @@ bool memory_may_lack(void)
 
 bool memory_is_refusal(const json_t *reply)
 {
-	return code_of(reply) == UNAVAILABLE && strstr(string_of(field(reply, "text")), "out of memory: ");
+	return code_of(reply) == UNAVAILABLE && has_reason(reply, "memory_full");
 }
 
 /* A node with less room than its leader may have stalled, and the quorum may need it.  Registers differ between the nodes. */

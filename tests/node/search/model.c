@@ -67,7 +67,8 @@ static bool is_within(const json_t *a, const json_t *b)
 
 	memcpy(&object, &a, sizeof(object));
 	json_object_foreach(object, name, value)
-		if (strcmp(name, "text") && strcmp(name, "in_reply_to") && !json_equal(value, field(b, name)))
+		if (strcmp(name, "text") && strcmp(name, "reason") && strcmp(name, "in_reply_to") &&
+		    !json_equal(value, field(b, name)))
 			return false;
 	return true;
 }
@@ -75,6 +76,11 @@ static bool is_within(const json_t *a, const json_t *b)
 bool same_answer(const json_t *a, const json_t *b)
 {
 	return is_within(a, b) && is_within(b, a);
+}
+
+bool has_reason(const json_t *reply, const char *reason)
+{
+	return !strcmp(string_of(field(reply, "reason")), reason);
 }
 
 json_t *model_error(int code)

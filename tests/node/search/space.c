@@ -68,7 +68,7 @@ bool space_excuses_exit(const struct node *n, const char *errors)
 
 bool space_is_refusal(const json_t *reply)
 {
-	return code_of(reply) == UNAVAILABLE && strstr(string_of(field(reply, "text")), "disk full");
+	return code_of(reply) == UNAVAILABLE && has_reason(reply, "disk_full");
 }
 
 static size_t state_bytes(const struct state *state)
