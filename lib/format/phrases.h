@@ -6,7 +6,7 @@
 #ifndef FORMAT_PHRASES_H
 #define FORMAT_PHRASES_H
 
-#define PHRASE_UNREPEATABLE "this run is not repeatable: "
+#define PHRASE_UNREPEATABLE "this run is not repeatable"
 #define PHRASE_NO_HOST "no host has the name "
 #define PHRASE_NO_COMMAND "a command is missing"
 #define PHRASE_NO_WRITE "no write succeeded"

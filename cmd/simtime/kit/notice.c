@@ -29,7 +29,7 @@ static void send_notice(enum notice_kind kind, const char *prefix, const char *t
 /* A program that cannot be executed has the shell's statuses, and is not simtime's failure. */
 static void on_message(enum exit_status status, const char *message)
 {
-	static const char unrepeatable[] = PHRASE_UNREPEATABLE;
+	static const char unrepeatable[] = PHRASE_UNREPEATABLE ": ";
 	static bool sent;
 
 	if (status == EXIT_SYSTEM) {

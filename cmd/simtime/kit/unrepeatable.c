@@ -26,5 +26,5 @@ void mark_unrepeatable(const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	warn(PHRASE_UNREPEATABLE "%s", text);
+	warn(PHRASE_UNREPEATABLE ": %s", text);
 }
