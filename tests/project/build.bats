@@ -41,7 +41,7 @@ headers_of() (
 @test "a tool compiles no other tool's code, and a node only its own protocol" {
 	sources_of hashring >sources
 	grep -qx lib/core/ring/ring.c sources
-	run -1 grep -vE '^(cmd/hashring/.*|lib/(base|core/ring)/.*|lib/core/kit/[a-z]*\.c)$' sources
+	run -1 grep -vE '^(cmd/hashring/.*|lib/(base|core/ring)/.*|lib/core/kit/[a-z]*\.c|lib/format/[a-z]*_table\.c)$' sources
 	run -0 sources_of raft-node
 	assert_line lib/core/raft/step.c
 	refute_output --partial paxos
