@@ -10,7 +10,7 @@
 #include "lib/base/json/wire.h"
 
 /* The newest version of the store.  A node logs a request only after every member has stated that it knows the row's version. */
-enum { STORE_VERSION = 6 };
+enum { KV_VERSION = 6 };
 
 /*
  * The columns are the type, the first store version that can log it, its effect, its sender, its reply and its fields.

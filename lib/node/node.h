@@ -21,7 +21,7 @@
 #include <stdint.h>
 
 enum { NODE_MEMBERS_MAX = 64 };
-enum { NODE_VERSION = STORE_VERSION };     /* the newest commands that this node understands: see consensus/upgrade.c */
+enum { NODE_VERSION = KV_VERSION };     /* the newest commands that this node understands: see consensus/upgrade.c */
 #define NODE_REQUESTS_MAX KNOB(NODE_REQUESTS_MAX, 1 << 16)  /* waiting at a node; one more is refused with error 11 */
 /* of those that wait for a leader or its answer */
 #define NODE_REQUEST_BYTES_MAX KNOB(NODE_REQUEST_BYTES_MAX, 256 << 20)

@@ -302,7 +302,12 @@ bool node_requests_progress(struct node *node)
 
 void node_refuse(struct node *node, uint64_t number, enum wire_code code, const char *text)
 {
-	requests_protocol_error(node->requests, number, code, text);
+	requests_protocol_error(node->requests, number, (struct wire_failure){ code, REASON_NONE, text });
+}
+
+void node_refuse_busy(struct node *node, uint64_t number, const char *text)
+{
+	requests_protocol_error(node->requests, number, (struct wire_failure){ WIRE_UNAVAILABLE, REASON_BUSY, text });
 }
 
 /* --- Snapshots in chunks --- */

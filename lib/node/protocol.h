@@ -346,6 +346,7 @@ bool node_may_send_entries(struct node *, const char *peer);
 /* The answer to a request of the protocol's own: `"type":...` and the members.  A number that waits no longer is left alone. */
 void node_answer(struct node *, uint64_t number, struct wire_text inside);
 void node_refuse(struct node *, uint64_t number, enum wire_code, const char *text);
+void node_refuse_busy(struct node *, uint64_t number, const char *text);
 /* True while those requests outlast their deadlines, because their messages are crossing a slow link. */
 bool node_requests_progress(struct node *);
 

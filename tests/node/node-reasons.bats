@@ -48,6 +48,14 @@ reasons() {
 	assert_output '11 not_member'
 }
 
+@test "a stale read at a node that is rejoining has the reason damaged" {
+	cd "$BATS_TEST_TMPDIR"
+	mkdir d && touch d/rejoining
+	run -0 "${NODE:-raft-node}" --quiet --id n1 --nodes n1,n2,n3 --data d \
+		<<<'{"src":"c","dest":"n1","body":{"type":"read","msg_id":1,"key":1,"stale":true}}'
+	assert_output --partial '"reason":"damaged"'
+}
+
 @test "the manual lists every reason" {
 	diff <(grep -oP '\[REASON_\w+\] = "\K\w+' "$top/lib/base/json/reason.c" | sort) \
 		<(sed -n '/^\.It Sy reason /,/^\.El/s/^\.It \([a-z_]*\) Ta .*/\1/p' "$top/man/man7/faultline-protocol.7" | sort)

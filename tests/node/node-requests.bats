@@ -278,7 +278,8 @@ teardown() {
 	for body in '{"type":"write","key":"x","value":1}' '{"type":"read","key":"x"}' '{"type":"txn","txn":[["r","x",null]]}' \
 		'{"type":"join","node":"n1"}' '{"type":"leave","node":"n2"}' '{"type":"watch"}'; do
 		ask "$body"
-		assert_equal "$answer" '{"type":"error","code":11,"text":"this node is not a member of a cluster: use another node"}'
+		assert_equal "$answer" \
+			'{"type":"error","code":11,"text":"this node is not a member of a cluster: use another node","reason":"not_member"}'
 	done
 	ask '{"type":"read","key":"x","stale":true}'
 	assert_equal "$(jq .code <<<"$answer")" 20

@@ -218,12 +218,12 @@ second_start() {
 @test "an unknown type is error 10" {
 	start_node "${alone[@]}" --volatile
 	converse <<-'END'
-		{"type":"xyzzy"} -> {"type":"error","code":10}
-		{"type":""} -> {"type":"error","code":10}
-		{"type":"READ","key":"x"} -> {"type":"error","code":10}
-		{"type":"noop"} -> {"type":"error","code":10}
-		{"type":"config","voters":["n2"],"learners":[]} -> {"type":"error","code":10}
-		{"type":"tick"} -> {"type":"error","code":10}
+		{"type":"xyzzy"} -> {"type":"error","code":10,"reason":"unknown_type"}
+		{"type":""} -> {"type":"error","code":10,"reason":"unknown_type"}
+		{"type":"READ","key":"x"} -> {"type":"error","code":10,"reason":"unknown_type"}
+		{"type":"noop"} -> {"type":"error","code":10,"reason":"unknown_type"}
+		{"type":"config","voters":["n2"],"learners":[]} -> {"type":"error","code":10,"reason":"unknown_type"}
+		{"type":"tick"} -> {"type":"error","code":10,"reason":"unknown_type"}
 		{"type":"write","key":"x","value":1} -> {"type":"write_ok"}
 	END
 	ask '{"type":"status"}'

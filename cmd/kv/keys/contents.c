@@ -92,7 +92,7 @@ static const char *add_version(struct contents *c, struct wire_text record, cons
 	if (wire_text_is(version->json, "2"))
 		return add_name(c, VERSION, version->json);
 	wire_body(WIRE_NAMES("offset"), record, &offset);
-	if (!wire_u64(version, &number) || number < 3 || number > STORE_VERSION || !wire_u64(&offset, &c->offset))
+	if (!wire_u64(version, &number) || number < 3 || number > KV_VERSION || !wire_u64(&offset, &c->offset))
 		return "the state is of a later version of this program";
 	/* The record of a later version replaces that of version 3. */
 	return add_name(c, VERSION, wire_text_of("3"));

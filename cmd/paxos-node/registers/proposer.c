@@ -86,7 +86,7 @@ bool register_proposer_start(struct register_proposer *proposer, const struct ev
 
 	/* requests/protocol_request.c has the usual limit.  Proposals can outlive their requests. */
 	if (proposer->proposals.request_bytes > 2 * (size_t)NODE_REQUEST_BYTES_MAX) {
-		node_refuse(proposer->node, p.number, WIRE_UNAVAILABLE, too_many_requests);
+		node_refuse_busy(proposer->node, p.number, too_many_requests);
 		return false;
 	}
 	why = proposal_parse(&p, event->request.type, event->request.body);
@@ -106,14 +106,13 @@ bool register_proposer_start(struct register_proposer *proposer, const struct ev
 
 void register_proposer_refused(struct register_proposer *proposer, uint64_t number, enum paxos_refusal refusal)
 {
-	const char *why = too_many_registers;
-
 	/* The core has one refusal for both limits.  The count still includes the refused proposal. */
 	if (refusal == PAXOS_NO_PROPOSER)
-		why = not_a_proposer;
+		node_refuse(proposer->node, number, WIRE_UNAVAILABLE, not_a_proposer);
 	else if (proposer->proposals.count > PAXOS_REQUESTS_MAX)
-		why = too_many_requests;
-	node_refuse(proposer->node, number, WIRE_UNAVAILABLE, why);
+		node_refuse_busy(proposer->node, number, too_many_requests);
+	else
+		node_refuse(proposer->node, number, WIRE_UNAVAILABLE, too_many_registers);
 	proposals_remove(&proposer->proposals, proposals_get(&proposer->proposals, number));
 }
 

@@ -106,20 +106,24 @@ uint64_t commit_record_deadline(const struct consensus *c)
 	return due_ns ? due_ns : UINT64_MAX;
 }
 
-const char *consensus_stale_refusal(const struct consensus *c, uint64_t applied)
+struct wire_failure consensus_stale_refusal(const struct consensus *c, uint64_t applied)
 {
 	const struct commit_record *record = &c->commit_record;
+	struct wire_failure refusal = { WIRE_UNAVAILABLE, REASON_NO_LEADER, NULL };
 
-	if (c->env->is_rejoining)
-		return "this node has lost its data, and is rejoining its cluster: use another node";
-	if (record->tracking && applied >= record->floor)
-		return NULL;
-	if (record->tracking)
-		return "this node is still replaying its log: retry in a moment";
-	if (!record->loaded_last)
-		return "this node is new and has not caught up with a leader: use another node, or start a majority";
-	return "this node's directory does not record what was committed: use another node, start a majority, or "
-	       "recover the directory with --new-cluster-may-lose-writes";
+	if (c->env->is_rejoining) {
+		refusal.reason = REASON_DAMAGED;
+		refusal.text = "this node has lost its data, and is rejoining its cluster: use another node";
+	} else if (record->tracking) {
+		refusal.reason = REASON_LOADING;
+		refusal.text = applied >= record->floor ? NULL : "this node is still replaying its log: retry in a moment";
+	} else if (!record->loaded_last) {
+		refusal.text = "this node is new and has not caught up with a leader: use another node, or start a majority";
+	} else {
+		refusal.text = "this node's directory does not record what was committed: use another node, start a majority, or "
+			       "recover the directory with --new-cluster-may-lose-writes";
+	}
+	return refusal;
 }
 
 bool consensus_started_empty(const struct consensus *c)

@@ -199,8 +199,8 @@ struct request_cost consensus_own_request_cost(const struct consensus *, struct 
  * was acknowledged before `before_ns`.  With 0, only this node's copy is used.  False: call again in a later turn.
  */
 bool consensus_export_state(struct consensus *, uint64_t before_ns, struct buf *records);
-/* Returns NULL if a state with this applied index is recent enough for stale reads, or else the text of an error. */
-const char *consensus_stale_refusal(const struct consensus *, uint64_t applied);
+/* Returns error 11.  Its text is NULL if a state with this applied index is recent enough for stale reads. */
+struct wire_failure consensus_stale_refusal(const struct consensus *, uint64_t applied);
 /* True if the log had no entries when this process started. */
 bool consensus_started_empty(const struct consensus *);
 

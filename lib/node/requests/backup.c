@@ -239,14 +239,14 @@ static void wait_for_snapshot(struct requests *r, const struct origin *origin, s
 /* A node whose state is not recent needs a leader, as for any other backup. */
 static void start_stale(struct requests *r, const struct origin *from, struct wire_text body)
 {
-	const char *refusal = consensus_stale_refusal(r->consensus, apply_index(r->apply));
+	struct wire_failure refusal = consensus_stale_refusal(r->consensus, apply_index(r->apply));
 
-	if (!refusal)
+	if (!refusal.text)
 		wait_for_snapshot(r, from, body, true);
 	else if (*r->view->leader)
 		read_barrier(r, WAIT_CLASS_backups, from, body);
 	else
-		outbox_reply_unavailable(r->outbox, from, REASON_NO_LEADER, refusal);
+		outbox_reply_failure(r->outbox, from, refusal, NULL, 0);
 }
 
 static void continue_backup(struct requests *r, const struct origin *from, uint64_t number, uint64_t offset)

@@ -173,12 +173,12 @@ void requests_protocol_reply(struct requests *r, uint64_t number, struct wire_te
 	pop_done(r, w);
 }
 
-void requests_protocol_error(struct requests *r, uint64_t number, enum wire_code code, const char *text)
+void requests_protocol_error(struct requests *r, uint64_t number, struct wire_failure failure)
 {
 	struct waiting *w = find(r, number);
 
 	if (w)
-		wait_fail(r, w, code, text);
+		wait_fail_with(r, w, failure);
 	pop_done(r, w);
 }
 

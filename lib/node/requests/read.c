@@ -79,7 +79,7 @@ static void run_read(struct requests *r, const struct origin *from, struct wire_
 bool read_stale(struct requests *r, const struct origin *from, struct wire_text body)
 {
 	struct wire_value field[2];
-	struct wire_failure refusal = { WIRE_UNAVAILABLE, REASON_NO_LEADER, NULL };
+	struct wire_failure refusal = { 0 };
 
 	wire_body(WIRE_NAMES("stale", "stamp"), body, field);
 	if (!wire_true(&field[0]))
@@ -88,7 +88,7 @@ bool read_stale(struct requests *r, const struct origin *from, struct wire_text 
 	if (!wire_true(&field[1]) && consensus_may_lack_data(r->consensus))
 		refusal = consensus_founding_obstacle(r->consensus);
 	else if (!wire_true(&field[1]) && (r->env->is_rejoining || !consensus_started_empty(r->consensus)))
-		refusal.text = consensus_stale_refusal(r->consensus, apply_index(r->apply));
+		refusal = consensus_stale_refusal(r->consensus, apply_index(r->apply));
 	/* With a leader, the read can wait as a linearizable one. */
 	if (refusal.text && *r->view->leader)
 		return false;

@@ -120,6 +120,6 @@ void requests_entry_replaced(struct requests *, uint64_t index);
 bool requests_protocol_progresses(struct requests *);
 /* The protocol answers one of its own requests.  A number that no longer waits is ignored. */
 void requests_protocol_reply(struct requests *, uint64_t number, struct wire_text fields);
-void requests_protocol_error(struct requests *, uint64_t number, enum wire_code, const char *text);
+void requests_protocol_error(struct requests *, uint64_t number, struct wire_failure);
 
 #endif

@@ -470,8 +470,9 @@ static void an_idle_node_stores_its_commit_index_for_the_next_start(void **state
 	assert_int_equal(view->cluster_id, CLUSTER_ID);
 	assert_int_equal(core.loaded_commit, 2);
 	assert_false(consensus_started_empty(node.consensus));
-	assert_non_null(consensus_stale_refusal(node.consensus, 1));
-	assert_null(consensus_stale_refusal(node.consensus, 2));
+	assert_non_null(consensus_stale_refusal(node.consensus, 1).text);
+	assert_int_equal(consensus_stale_refusal(node.consensus, 1).reason, REASON_LOADING);
+	assert_null(consensus_stale_refusal(node.consensus, 2).text);
 }
 
 int main(void)

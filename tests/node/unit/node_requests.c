@@ -375,8 +375,8 @@ static void the_protocol_answers_its_own_requests_in_any_order_and_once(void **s
 	first = core.request;
 	request("c2", "{'type':'register'}");
 	requests_protocol_reply(node.requests, core.request, json_text("'type':'register_ok'"));
-	requests_protocol_error(node.requests, core.request, WIRE_ABORT, "twice");
-	requests_protocol_error(node.requests, first, WIRE_ABORT, "refused");
+	requests_protocol_error(node.requests, core.request, (struct wire_failure){ WIRE_ABORT, REASON_NONE, "twice" });
+	requests_protocol_error(node.requests, first, (struct wire_failure){ WIRE_ABORT, REASON_NONE, "refused" });
 	expect_sent("c2", "{'type':'register_ok'}");
 	expect_nothing_sent("c2");
 	expect_error("c1", WIRE_ABORT);
