@@ -363,8 +363,8 @@ static bool has_writes(const struct workload_options *w)
 
 static bool uses_keys(const struct workload_options *w)
 {
-	for (enum workload_kind kind = 0; kind < WORKLOAD_ADMIN; kind++)
-		if (w->weight[kind])
+	for (enum workload_kind kind = 0; kind < WORKLOAD_KINDS; kind++)
+		if (w->weight[kind] && kind != WORKLOAD_ADMIN)
 			return true;
 	return false;
 }

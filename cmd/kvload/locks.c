@@ -30,7 +30,7 @@ void lock_put(struct load *l, const struct client *c)
 {
 	static const char *const type[] = { "lease", "watch", "release" };
 
-	assert(c->op.stage <= LOCK_HELD);
+	assert(c->op.stage == LOCK_ASKED || c->op.stage == LOCK_QUEUED || c->op.stage == LOCK_HELD);
 	buf_printf(&l->out, "\"type\":\"%s\",\"msg_id\":%ju,\"%s\":", type[c->op.stage], (uintmax_t)c->msg_id,
 		   c->op.stage == LOCK_QUEUED ? "value" : "lease");
 	operation_put_id(l, c, c->lease);

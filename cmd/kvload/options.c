@@ -177,7 +177,8 @@ static void take(struct load_setup *s, int id, const struct opt_state *o)
 	struct load_options *l = &s->load;
 	struct workload_options *w = &l->workload;
 
-	if (id == 's' || (id >= LOAD_OPT_TO && id <= LOAD_OPT_RESEND && id != LOAD_OPT_TIMEOUT) ||
+	if (id == 's' || id == LOAD_OPT_TO || id == LOAD_OPT_NODES || id == LOAD_OPT_LEADER ||
+	    id == LOAD_OPT_RETRY || id == LOAD_OPT_SESSIONS || id == LOAD_OPT_RESEND ||
 	    id == LOAD_OPT_VALUE_BYTES || id == LOAD_OPT_NAME || id == LOAD_OPT_PLOT_TRACE || id == LOAD_OPT_REDRAW)
 		s->not_exec = opt_name(o->tool, id);
 	switch (id) {
@@ -266,8 +267,8 @@ static void check_history(const struct load_setup *s)
 {
 	const struct workload_options *w = &s->load.workload;
 
-	for (int i = 0; i < WORKLOAD_LOCK && s->history && w->weight[WORKLOAD_LOCK]; i++)
-		if (w->weight[i])
+	for (int i = 0; i < WORKLOAD_KINDS && s->history && w->weight[WORKLOAD_LOCK]; i++)
+		if (w->weight[i] && (workload_is_register(i) || workload_is_txn(i)))
 			die_usage("--history: lincheck cannot check lock and %s in one --mix", workload_kind_name[i]);
 }
 
@@ -308,7 +309,7 @@ static bool fits_adapter(const struct workload_options *w, enum workload_kind ki
 		return kind == WORKLOAD_ENQUEUE || kind == WORKLOAD_DEQUEUE;
 	if (w->weight[WORKLOAD_LOCK])
 		return kind == WORKLOAD_LOCK;
-	return kind <= WORKLOAD_DELETE;
+	return workload_is_register(kind);
 }
 
 /* Checks the options of --exec, and sets the defaults that differ with it. */
@@ -387,8 +388,8 @@ void load_setup_read(struct load_setup *s, struct opt_state *o)
 		die_usage("--stay needs --exec");
 	else if (l->recovery_ns)
 		die_usage("--recovery needs --exec");
-	for (enum workload_kind kind = WORKLOAD_ADD; kind < WORKLOAD_KINDS && !l->exec; kind++)
-		if (w->weight[kind])
+	for (enum workload_kind kind = 0; kind < WORKLOAD_KINDS && !l->exec; kind++)
+		if (w->weight[kind] && workload_needs_adapter(kind))
 			die_usage("--mix %s needs --exec", workload_kind_name[kind]);
 	check(s);
 	settle_keys(w, l->exec);

@@ -229,7 +229,7 @@ void workload_done(struct workload *w, const struct op *op)
 	for (uint32_t i = 0; (op->kind == WORKLOAD_TXN || op->kind == WORKLOAD_CHECK) && i < op->micros; i++)
 		if (op->micro[i].does == MICRO_WRITES || op->micro[i].does == MICRO_DELETES)
 			w->acknowledged[op->micro[i].key] = op->micro[i].to;
-	if (op->kind < WORKLOAD_TXN && (op->to || op->kind == WORKLOAD_DELETE))
+	if (workload_is_register(op->kind) && (op->to || op->kind == WORKLOAD_DELETE))
 		w->acknowledged[op->key] = op->to;
 }
 

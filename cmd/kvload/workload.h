@@ -113,9 +113,19 @@ static inline bool workload_has_streams(const struct workload_options *w)
 	return w->weight[WORKLOAD_PUBLISH] || w->weight[WORKLOAD_POLL];
 }
 
+static inline bool workload_is_register(enum workload_kind kind)
+{
+	return kind == WORKLOAD_READ || kind == WORKLOAD_WRITE || kind == WORKLOAD_CAS || kind == WORKLOAD_DELETE;
+}
+
 static inline bool workload_is_txn(enum workload_kind kind)
 {
-	return kind >= WORKLOAD_TXN && kind <= WORKLOAD_CHECK;
+	return kind == WORKLOAD_TXN || kind == WORKLOAD_APPEND || kind == WORKLOAD_CHECK;
+}
+
+static inline bool workload_needs_adapter(enum workload_kind kind)
+{
+	return !workload_is_register(kind) && !workload_is_txn(kind) && kind != WORKLOAD_LOCK;
 }
 
 struct workload;

@@ -2,6 +2,7 @@
 #include "cmd/netfault/options.h"
 #include "cmd/netfault/network/network.h"
 #include "lib/base/cli/date.h"
+#include "lib/core/fault/kinds.h"
 #include "lib/format/plan/plan.h"
 
 #include <errno.h>
@@ -161,7 +162,7 @@ static void check_kinds(const struct net_setup *s)
 
 		if (kind == FAULT_ORDER_SKEW && !s->options.lockstep)
 			net_wrong_order(&s->place[i], "clock skew needs --lockstep");
-		if (!network && kind >= FAULT_ORDER_CRASH && kind != FAULT_ORDER_CALM)
+		if (!network && fault_is_of_node(kind))
 			net_wrong_order(&s->place[i], "this fault needs nodes");
 		/* A wire knows only the names that its faults mention, so it cannot choose nodes at random. */
 		if (!network && (s->order[i].shape || strpbrk(names, "*?")))

@@ -66,7 +66,9 @@ static enum event_kind cause_of(enum paxos_in_kind kind)
 {
 	if (kind == PAXOS_RESIGN)
 		return EVENT_RESIGN;
-	return kind >= PAXOS_PEER_SENDING ? EVENT_PEER_SENDING : (enum event_kind)kind;
+	if (kind == PAXOS_REGISTER || kind == PAXOS_REGISTER_VALUE || kind == PAXOS_REGISTER_END)
+		return EVENT_REQUEST;
+	return kind <= PAXOS_PEER_DOWN ? (enum event_kind)kind : EVENT_PEER_SENDING;
 }
 
 static void report_step(struct paxos_driver *d, const struct paxos_in *in, const struct paxos_out *out)

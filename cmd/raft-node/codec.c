@@ -196,7 +196,7 @@ static bool flag(const struct wire_value *v, bool *to)
 static bool read_fields(const struct wire_value *f, struct raft_message *m, struct raft_texts *texts,
 			struct wire_value *data)
 {
-	if (m->type < RAFT_HELLO && !wire_u64(&f[0], &m->term))
+	if (!raft_is_hello(m) && !wire_u64(&f[0], &m->term))
 		return false;
 	switch (m->type) {
 	case RAFT_REQUEST_VOTE:
@@ -240,7 +240,7 @@ static bool is_ours(int type, const struct wire_line *line, const struct wire_va
 
 	if (type == RAFT_HELLO)
 		return f[0].kind != WIRE_ABSENT;
-	if (type < RAFT_HELLO_OK)
+	if (type != RAFT_HELLO_OK && type != NO_HELLO)
 		return true;
 	return wire_u64(&line->in_reply_to, &m->asked) &&
 	       (type == RAFT_HELLO_OK || (wire_u64(&f[0], &code) && code == WIRE_NOT_SUPPORTED));
@@ -283,7 +283,7 @@ void raft_body_write(struct buf *b, const struct raft_message *m, const char *se
 {
 	buf_puts(b, "\"type\":\"");
 	buf_puts(b, kinds[m->type].type);
-	if (m->type < RAFT_HELLO)
+	if (!raft_is_hello(m))
 		put(b, "\",\"term\":", m->term);
 	switch (m->type) {
 	case RAFT_REQUEST_VOTE:

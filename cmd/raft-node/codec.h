@@ -31,6 +31,12 @@ void raft_names_free(struct raft_names *);
 /* The types of messages, from 0 on; NULL behind the last. */
 const char *raft_type(unsigned i);
 
+/* True for a hello and its reply, which have no term. */
+static inline bool raft_is_hello(const struct raft_message *m)
+{
+	return m->type == RAFT_HELLO || m->type == RAFT_HELLO_OK;
+}
+
 /* False: the type is none of Raft's.  *why: a field is missing or wrong.  `data`: of a chunk. */
 bool raft_body_read(const struct raft_names *, const struct wire_line *, struct raft_message *, struct raft_texts *,
 		    struct wire_value *data, const char **why);

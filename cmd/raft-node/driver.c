@@ -248,7 +248,7 @@ static void take_message(struct raft_driver *d, const struct wire_line *line, st
 	o->unknown = !raft_body_read(d->names, line, &m, &d->in, &data, &o->why);
 	if (o->unknown || o->why || !raft_driver_admits(d, line, &m) || !raft_driver_agrees(d, line, &m))
 		return;
-	if (m.type >= RAFT_HELLO)
+	if (raft_is_hello(&m))
 		node_heard_version(d->node, line);
 	node_snapshot_heard(d->node, m.peer);
 	m.data_bytes = node_take_chunk(d->node, &data);
@@ -347,8 +347,9 @@ static void event(void *p, const struct event *e, struct outcome *o)
 	case EVENT_TICK:
 	case EVENT_READ:
 	case EVENT_INSTALL_FAILED:
-	case EVENT_REQUEST:             /* Raft has no requests of its own */
 		break;
+	case EVENT_REQUEST:             /* Raft has no requests of its own */
+		return;
 	}
 	step(d, &in, &out);
 	o->refused = (enum refusal)out.refused;

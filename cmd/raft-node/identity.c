@@ -91,14 +91,14 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	uint64_t sender = node_sender(line);
 
 	/* A node that does not vote cannot help to found a cluster, and with an empty log it can adopt any id later. */
-	if (sender == IDENTITY_FOUNDING && m->type < RAFT_HELLO &&
+	if (sender == IDENTITY_FOUNDING && !raft_is_hello(m) &&
 	    ((from_leader && !votes) ||
 	     (founds && d->incarnation && wire_line_number(WIRE_NAMES("echo"), line) != d->incarnation)))
 		return false;
 	/* Until its first entry this node would follow a late survivor that has no id, and could overwrite its log. */
 	if (sender == IDENTITY_LEGACY && founds && d->started_without && !from_leader)
 		return false;
-	m->established = !votes && identity_is_id(sender) && (m->type < RAFT_HELLO || m->asked == d->incarnation);
+	m->established = !votes && identity_is_id(sender) && (!raft_is_hello(m) || m->asked == d->incarnation);
 	d->message = m;
 	admitted = node_knows(d->node, line, blank, from_leader);
 	d->message = NULL;

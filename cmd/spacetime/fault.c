@@ -1,5 +1,6 @@
 /* fault: a fault in a few words: "partition n1,n2 | n3", "n1>n2 loss=0.3 delay=50ms", "skew +5s". */
 #include "lib/core/fault/fault.h"
+#include "lib/core/fault/kinds.h"
 #include "lib/format/bands.h"
 #include "lib/format/plan/plan.h"
 #include "cmd/spacetime/inside.h"
@@ -58,7 +59,7 @@ void fault_words(char *out, size_t room, const struct fault_order *o)
 
 	if (o->kind == FAULT_ORDER_DISK && !o->disk.error && !o->disk.delay_ns)
 		snprintf(out, room, "disk repair");
-	else if (o->kind >= FAULT_ORDER_HEAL && !labelled)
+	else if (!fault_is_of_network(o->kind) && !labelled)
 		snprintf(out, room, "%s%s%s", plan_type_of(o), o->nodes ? " " : "", o->nodes ? o->nodes : "");
 	else
 		fault_label(out, room, o);

@@ -111,7 +111,7 @@ void spotlight_close(struct spacetime *s)
 const struct spacetime_spot *spacetime_unmatched(const struct spacetime *s)
 {
 	for (size_t i = 0; i < s->o.spots; i++)
-		if (s->light.spot[i].state < SPOT_WAITING)
+		if (s->light.spot[i].state != SPOT_WAITING && s->light.spot[i].state != SPOT_DONE)
 			return &s->o.spot[i];
 	return NULL;
 }

@@ -25,6 +25,7 @@ struct line_reader {
 
 enum { LINE_READ_BYTES = 1 << 15 };     /* asked of a read at once: in a burst, what came first goes on while the rest is read */
 
+/* Every value above LINE_NONE comes with a line. */
 enum line_status {
 	LINE_NONE,                      /* read more, or nothing is left */
 	LINE_WHOLE,

@@ -78,10 +78,10 @@ size_t text_decode(struct text_decoder *t, char *to, const char *from, size_t le
 		t->held[t->n++] = (uint8_t)*from++;
 		if (t->kind == TEXT_UNKNOWN)
 			t->kind = recognise(t);
-		if (t->kind > TEXT_UTF8)
+		if (text_is_utf16(t))
 			o = take_unit(t, o);
 	}
-	if (t->kind > TEXT_UTF8 && !len && t->n)
+	if (text_is_utf16(t) && !len && t->n)
 		o += utf8_put(o, 0xfffd);
 	if (t->kind == TEXT_UTF8 || (t->kind == TEXT_UNKNOWN && !len)) {
 		memcpy(o, t->held, t->n);

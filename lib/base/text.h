@@ -8,6 +8,7 @@
 #ifndef BASE_TEXT_H
 #define BASE_TEXT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -18,6 +19,11 @@ struct text_decoder {
 	unsigned n;
 	uint8_t held[4];                /* the bytes of an incomplete character or mark */
 };
+
+static inline bool text_is_utf16(const struct text_decoder *t)
+{
+	return t->kind == TEXT_UTF16LE || t->kind == TEXT_UTF16BE;
+}
 
 /* Returns the output size that a piece of `len` bytes may need. */
 static inline size_t text_room(size_t len)

@@ -293,7 +293,7 @@ bool node_claim_register_move(struct node *);
  */
 bool node_knows(struct node *, const struct wire_line *, bool blank, bool from_leader);
 
-/* These values take the place of a cluster id: see consensus/identity.c. */
+/* These values take the place of a cluster id, and are below all ids: see consensus/identity.c. */
 enum {
 	IDENTITY_LEGACY,                /* the cluster was started by a release without ids, or includes such a node */
 	IDENTITY_FOUNDING,              /* the cluster is new and has not agreed on an id */

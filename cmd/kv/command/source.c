@@ -70,5 +70,5 @@ bool source_was_text(const struct text_decoder *decoder, const char *text, size_
 	if (!len)
 		return true;
 	return json_utf8(text, len) && !memchr(text, '\0', len) &&
-	       (decoder->kind <= TEXT_UTF8 || !is_guessed_wrong(text, len));
+	       (!text_is_utf16(decoder) || !is_guessed_wrong(text, len));
 }

@@ -238,7 +238,8 @@ static enum step close_form(struct reader *r)
 	const struct level *l = r->top;
 
 	if (!l->close || *r->p != l->close)
-		return wrong(r, l->form >= TAGGED ? "no form follows a tag, #_ or ^" : "unmatched bracket", r->p);
+		return wrong(r, l->form == TAGGED || l->form == DISCARDED ? "no form follows a tag, #_ or ^" : "unmatched bracket",
+			     r->p);
 	if (is_ignored(l))
 		r->edn->json.len = l->begin + 1;
 	else if (l->form == MAP && l->count % 2)

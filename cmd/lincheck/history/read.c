@@ -112,7 +112,7 @@ static enum reading take(struct reader *r)
 
 	if (f->format == FOREIGN_UNKNOWN) {
 		f->format = foreign_format(r->lines.memory + r->lines.start, r->lines.end - r->lines.start, r->lines.ended);
-		if (f->format > FOREIGN_OURS)
+		if (f->format != FOREIGN_UNKNOWN && f->format != FOREIGN_OURS)
 			history_is_foreign(r->history);
 	}
 	if (f->format == FOREIGN_UNKNOWN)

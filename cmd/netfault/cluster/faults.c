@@ -1,6 +1,7 @@
 /* faults: see faults.h */
 #include "cmd/netfault/cluster/faults.h"
 #include "cmd/netfault/maelstrom/maelstrom.h"
+#include "lib/core/fault/kinds.h"
 
 #include <assert.h>
 
@@ -25,7 +26,7 @@ static void apply_to_ends(const struct faults *f, const struct fault_order *o)
 	}
 }
 
-/* The kinds before FAULT_ORDER_CRASH are faults of the network, which the model has already applied. */
+/* The model has already applied the faults of the network. */
 static void apply_orders(struct faults *f, const struct fault_out *out)
 {
 	assert(!f->is_applying);
@@ -38,7 +39,7 @@ static void apply_orders(struct faults *f, const struct fault_out *out)
 		f->has_started_any |= o->kind != FAULT_ORDER_CALM;
 		if (o->kind == FAULT_ORDER_CALM)
 			note_recovery(f);
-		else if (o->kind >= FAULT_ORDER_CRASH && o->nodes)
+		else if (fault_is_of_node(o->kind) && o->nodes)
 			apply_to_ends(f, o);
 	}
 	if (f->engine->faults_applied)

@@ -23,6 +23,7 @@ enum { FAILURE_NAME_BYTES = 80, FAILURE_ERROR_BYTES = 512, FAILURE_WHOLE_ERROR_B
 /*
  * A run records its first failure.  Until there is one, it records its last warning.  FAILURE_CUT_OFF, a client host
  * that has not exited at --until, gives way to any other failure.  FAILURE_SYSTEM replaces any other failure.
+ * The code compares sources: those of the tested system precede FAILURE_TWICE, and those of the setup follow it.
  */
 enum failure_source {
 	FAILURE_NONE, FAILURE_WARNING, FAILURE_CUT_OFF,

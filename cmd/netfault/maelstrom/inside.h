@@ -22,6 +22,7 @@ enum {
 	CHANCES_MIN = 20,               /* reads that must all have missed a write before a pass counts as vacuous */
 };
 
+/* In the order of a run. */
 enum phase { PHASE_SETUP, PHASE_LOAD, PHASE_RETRY, PHASE_REST, PHASE_LAST, PHASE_OVER };
 
 /* A client and its current operation. A client has one request in flight at most. */

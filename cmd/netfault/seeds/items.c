@@ -1,4 +1,5 @@
 /* items: see inside.h. Reads the removable parts of a run from its trace and its options, and adds them to a recipe. */
+#include "lib/core/fault/kinds.h"
 #include "lib/format/plan/plan.h"
 #include "lib/format/trace/trace.h"
 #include "cmd/netfault/seeds/inside.h"
@@ -36,7 +37,7 @@ static bool can_end(const struct fault_order *end, const struct fault_order *fau
 	case FAULT_ORDER_SKEW:
 		return fault->kind == FAULT_ORDER_SKEW && !end->for_ns;
 	case FAULT_ORDER_HEAL:
-		return fault->kind < FAULT_ORDER_HEAL;
+		return fault_is_of_network(fault->kind);
 	case FAULT_ORDER_RESTART:
 		return fault->kind == FAULT_ORDER_CRASH || fault->kind == FAULT_ORDER_PAUSE;
 	case FAULT_ORDER_RESUME:

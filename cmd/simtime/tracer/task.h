@@ -29,7 +29,7 @@ enum fd_kind {
 	KIND_PROC,                      /* a file in /proc, or PROCFS_CPUS_ONLINE */
 	KIND_STDERR,                    /* read by netfault, so a full pipe is no reason to wait in virtual time */
 	KIND_INET,                      /* an emulated TCP or UDP socket */
-	/* These occur only in the cache.  They are KIND_INET, with calls that take the fast path. */
+	/* These come last, and occur only in the cache.  They are KIND_INET, with calls that take the fast path. */
 	KIND_STREAM,                    /* reads that find data */
 	KIND_QUEUED_STREAM,             /* on a host: also writes of up to QUEUED_BYTES_MAX in all */
 };
@@ -86,6 +86,7 @@ enum wait_kind {
 	WAIT_INPUT,                     /* a read of stdin before netfault has announced input */
 	WAIT_CHILD,
 	WAIT_SIGNAL,                    /* sigtimedwait or sigsuspend */
+	/* A handler of a system call can start only the waits between WAIT_NONE and this line. */
 	WAIT_VFORK,                     /* for its child to exec or exit */
 	WAIT_STOPPED,                   /* by a signal, until SIGCONT */
 	WAIT_EXITED,                    /* the thread has exited, or its creator has not stopped yet */

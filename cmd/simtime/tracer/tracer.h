@@ -179,7 +179,7 @@ void mutex_redirect(const struct thread *, uint64_t address);
 
 /* --- fd_kind.c: the cache of what the descriptors are --- */
 
-/* The subtype of a descriptor of KIND_OTHER.  A timerfd is emulated by an eventfd. */
+/* The subtype of a descriptor of KIND_OTHER.  A timerfd is emulated by an eventfd.  The subtypes after eventfd are not writable. */
 enum special { SPECIAL_UNKNOWN, SPECIAL_NONE, SPECIAL_EVENTFD, SPECIAL_SIGNALFD, SPECIAL_EPOLL, SPECIAL_PIDFD };
 
 enum fd_kind descriptor_kind(const struct thread *, int fd);

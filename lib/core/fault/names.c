@@ -5,6 +5,7 @@
  * "*" is all that are then left.
  */
 #include "lib/core/fault/inside.h"
+#include "lib/core/fault/kinds.h"
 
 #include <assert.h>
 #include <string.h>
@@ -51,27 +52,22 @@ static size_t drawn_by(const struct word *w)
 	return count;
 }
 
-static bool of_processes(const struct fault_order *o)
-{
-	return o->kind >= FAULT_ORDER_CRASH && o->kind != FAULT_ORDER_CALM;
-}
-
 /* How many nodes, from the first, the order may be about. */
 static size_t candidates(const struct fault_net *net, const struct fault_order *o)
 {
-	return of_processes(o) ? net->options.local_count : net->options.node_count;
+	return fault_is_of_node(o->kind) ? net->options.local_count : net->options.node_count;
 }
 
 /* A word that is a name, marked in net->named; or what is wrong with it. */
 static const char *check_name(struct fault_net *net, const struct fault_order *o, const struct word *w)
 {
-	int node = of_processes(o) ? fault_net_node(net, w->at, w->len) : fault_net_end(net, w->at, w->len);
+	int node = fault_is_of_node(o->kind) ? fault_net_node(net, w->at, w->len) : fault_net_end(net, w->at, w->len);
 
 	if (!w->len)
 		return "a node's name is missing";
 	if (node < 0)
 		return fault_clause(net->why, "there is no node '", w->at, w->len, "'");
-	if (of_processes(o) && (size_t)node >= candidates(net, o))
+	if (fault_is_of_node(o->kind) && (size_t)node >= candidates(net, o))
 		return fault_clause(net->why, "the node '", w->at, w->len, "' runs elsewhere");
 	if (fault_bit(net->named, (size_t)node))
 		return fault_clause(net->why, "the node '", w->at, w->len, "' is named twice");

@@ -7,6 +7,7 @@
 
 #include <assert.h>
 
+/* The stages, in the order in which they run. */
 enum { NAME, JUDGE, CALLS, VALUES, RETURNS, DEMANDS, POOLS, MEMBERS, MADE };
 
 /* --- What each is --- */

@@ -114,6 +114,7 @@ struct paxos_options {
 
 /* --- In --- */
 
+/* Only the types up to PAXOS_CHOSEN can be about a register. */
 enum paxos_message_type {
 	PAXOS_PREPARE, PAXOS_PROMISE, PAXOS_ACCEPT, PAXOS_ACCEPTED, PAXOS_NACK, PAXOS_CHOSEN, PAXOS_CATCHUP,
 	PAXOS_CHOSEN_VALUES, PAXOS_INSTALL_SNAPSHOT, PAXOS_INSTALL_SNAPSHOT_OK, PAXOS_PREPARE_NOW,

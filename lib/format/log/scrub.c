@@ -23,6 +23,7 @@
 
 #define SLICE_BYTES KNOB(SCRUB_SLICE_BYTES, 1 << 20)    /* a multiple of STORE_BLOCK_BYTES */
 
+/* In the order of a pass. */
 enum stage { MANIFEST, SNAPSHOT, LOG, PADDING, DONE };
 enum result { MORE, INTACT, DAMAGED, FAILED };
 

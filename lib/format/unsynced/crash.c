@@ -103,7 +103,7 @@ static void read_record(struct crash *c, const struct record *r)
 		f->names_ns = r->ns;
 	} else if (r->kind == RECORD_FREED) {
 		free_inode(c, f, r->saved);
-	} else if (r->kind >= RECORD_MADE && r->kind <= RECORD_SWAPPED) {
+	} else if (record_changes_names(r)) {
 		e->dir = file_of(c, r->dev, r->dir);
 		e->to_dir = file_of(c, r->dev, r->to_dir);
 	}
@@ -149,7 +149,7 @@ static bool is_shared(const struct crash *c, const struct file *f)
 	for (const struct entry *e = f->first; e; e = e->next) {
 		const struct record *r = e->r;
 
-		own |= r->kind <= RECORD_CUT || r->kind == RECORD_MADE;
+		own |= record_changes_contents(r) || r->kind == RECORD_MADE;
 		other |= record_resizes(r) ? r->at > most :
 			(e->dir || r->kind == RECORD_PATH) && has_other_writer(c, r->ino, record_text(r));
 		if (record_resizes(r) || (r->kind == RECORD_MADE && most == UINT64_MAX))
@@ -181,7 +181,7 @@ void crash_prepare(struct crash *c)
 	for (const struct entry *e = c->entry; e < c->entry + c->entries; e++) {
 		struct file *f = e->file;
 
-		if (f->examined || e->r->kind > RECORD_CUT || e->r->ns <= c->durable_ns || e->r->ns <= f->flushed_ns)
+		if (f->examined || !record_changes_contents(e->r) || e->r->ns <= c->durable_ns || e->r->ns <= f->flushed_ns)
 			continue;
 		f->examined = true;
 		if (!undo_find(c, f, path) || lstat(path, &f->present))

@@ -109,9 +109,19 @@ static inline const char *record_text(const struct record *r)
 	return (const char *)(r + 1);
 }
 
+static inline bool record_changes_contents(const struct record *r)
+{
+	return r->kind == RECORD_DATA || r->kind == RECORD_SIZE || r->kind == RECORD_CUT;
+}
+
+static inline bool record_changes_names(const struct record *r)
+{
+	return r->kind == RECORD_MADE || r->kind == RECORD_GONE || r->kind == RECORD_RENAMED || r->kind == RECORD_SWAPPED;
+}
+
 static inline bool record_has_paths(const struct record *r)
 {
-	return r->kind >= RECORD_PATH && r->kind <= RECORD_SWAPPED;
+	return r->kind == RECORD_PATH || r->kind == RECORD_MODE || record_changes_names(r);
 }
 
 static inline const char *record_old_path(const struct record *r)

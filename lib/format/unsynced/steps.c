@@ -33,7 +33,7 @@ static void list_steps(struct crash *c)
 		if (e->r->kind == RECORD_PATH || e->r->kind == RECORD_FREED || entry_is_part(e))
 			continue;
 		c->step[c->steps++] = (struct step){ e, moment_of(e->r) };
-		e->file->changes += e->r->kind <= RECORD_CUT;
+		e->file->changes += record_changes_contents(e->r);
 	}
 	qsort(c->step, c->steps, sizeof(*c->step), by_moment);
 }
@@ -98,7 +98,7 @@ void ext4_prepare(struct crash *c)
 	for (size_t i = 0; i < c->steps; i++) {
 		struct file *f = c->step[i].e->file;
 
-		if (c->step[i].e->r->kind <= RECORD_CUT)
+		if (record_changes_contents(c->step[i].e->r))
 			f->change[f->changes++] = i;
 	}
 }

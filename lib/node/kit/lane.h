@@ -4,7 +4,7 @@
 
 #include "lib/core/flow/flow.h"
 
-/* The numbers appear in fragments. */
+/* The numbers appear in fragments.  The lanes from LANE_FORWARDS on carry the traffic of clients. */
 enum lane {
 	LANE_ENTRIES,                   /* messages that only the current term needs: entries, promises, Raft's snapshots */
 	LANE_TRANSFERS,                 /* state that a Paxos node has requested */

@@ -14,6 +14,7 @@
 enum { ENVOY_ENDPOINTS_MAX = 100000, ENVOY_PRIORITIES = 129 };
 
 enum envoy_policy { ENVOY_NO_HASH, ENVOY_RING_HASH, ENVOY_MAGLEV };
+/* The first two receive traffic, in this order. */
 enum envoy_health { ENVOY_HEALTHY, ENVOY_DEGRADED, ENVOY_UNHEALTHY, ENVOY_DRAINING };
 
 /* A LocalityLbEndpoints message. */

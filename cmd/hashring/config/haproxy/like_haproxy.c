@@ -69,7 +69,8 @@ static int find_backend(const struct like *like, const struct haproxy_file *file
 	flags[0] = QUALIFIES;
 	for (uint32_t i = 0; i < file->sections; i++) {
 		const struct haproxy_section *s = &file->section[i];
-		const bool wanted = s->kind >= HAPROXY_BACKEND && (!like->section || word_is(&s->name, like->section));
+		const bool is_backend = s->kind == HAPROXY_BACKEND || s->kind == HAPROXY_LISTEN;
+		const bool wanted = is_backend && (!like->section || word_is(&s->name, like->section));
 		uint64_t servers;
 
 		if (s->defaults != RING_NONE)

@@ -123,7 +123,10 @@ static struct haproxy_section *add_section(struct parser *p, enum haproxy_kind k
 
 static void parse_header(struct parser *p, const struct wire_text *w, size_t n, size_t line)
 {
-	static const char *const names[] = { "", "defaults", "frontend", "backend", "listen" };
+	static const char *const names[] = {
+		[HAPROXY_DEFAULTS] = "defaults", [HAPROXY_FRONTEND] = "frontend", [HAPROXY_BACKEND] = "backend",
+		[HAPROXY_LISTEN] = "listen",
+	};
 	enum haproxy_kind kind = HAPROXY_LISTEN;
 	struct haproxy_section *s;
 

@@ -14,6 +14,7 @@
 #define UNKNOWN_COMMAND "Unknown Redis command called from script: kv-redis does not support '%.*s'"
 #define NOT_ALLOWED "This Redis command is not allowed from script"
 
+/* Scripts use the numbers of these two enums, which are those of Redis. */
 enum log_level { LEVEL_DEBUG, LEVEL_VERBOSE, LEVEL_NOTICE, LEVEL_WARNING };
 enum replication_mode { REPL_NONE, REPL_AOF, REPL_REPLICA, REPL_ALL };
 

@@ -37,7 +37,7 @@ enum {
 	READ_DROPPED = 0xfffffffc,      /* somebody outside of the part, or its transaction cannot be */
 };
 
-enum life {
+enum life {                             /* in order of certainty */
 	LIFE_UNSEEN,                    /* not certain, and nobody needs it yet */
 	LIFE_OPTIONAL,                  /* somebody may have seen it */
 	LIFE_CERTAIN,
@@ -208,7 +208,7 @@ enum stage {
 	STAGE_TIME, STAGE_GRAPH, STAGE_CYCLE, STAGE_DUE,
 	STAGE_SOLVER, STAGE_ORDERS, STAGE_ABSENT, STAGE_READS, STAGE_TURNS, STAGE_SOLVE, STAGE_ORDER,
 	STAGE_COMMIT,
-	STAGE_YES, STAGE_NO, STAGE_NO_MEMORY, STAGE_UNDECIDED,
+	STAGE_YES, STAGE_NO, STAGE_NO_MEMORY, STAGE_UNDECIDED,  /* the results, which must come last */
 };
 
 struct shrink;

@@ -77,7 +77,7 @@ struct serial_txn {
 	uint64_t called, returned;      /* places in the history; SERIAL_NEVER if it is not known when it ended */
 };
 
-/* snapshot.c and committed.c say what the weaker ones mean; for what is read committed real time never counts. */
+/* The strongest first.  snapshot.c and committed.c define the weaker ones.  Read committed ignores real time. */
 enum serial_level { SERIAL_SERIALIZABLE, SERIAL_SNAPSHOT, SERIAL_READ_COMMITTED, SERIAL_READ_UNCOMMITTED };
 
 /* A write or append of a transaction that failed.  The checker reads only the key and the value. */
@@ -102,6 +102,7 @@ enum serial_state {
 #define SERIAL_MICROS_MAX (UINT32_C(1) << 28)
 #define SERIAL_CONFLICTS_MAX (UINT32_C(1) << 24)
 
+/* The dependencies come first and end with SERIAL_RT.  The anomalies of one read follow, and end before SERIAL_WAS_SEEN. */
 enum serial_why {
 	SERIAL_WR, SERIAL_WW, SERIAL_RW, SERIAL_RT,     /* of the next in the cycle on this one */
 	SERIAL_SAW_NOTHING_WRITTEN,     /* value: nobody wrote it, or who did surely failed (G1a); of READ_OTHER: nobody

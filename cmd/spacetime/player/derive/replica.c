@@ -48,7 +48,7 @@ bool replica_set_role(struct replica *r, enum role role, struct epoch epoch)
 		value.text[1] = epoch_title(r->scene, epoch);
 	value.colour = epoch_colour(r->scene, epoch);
 	scene_set(r->scene, FACT_ROLE, r->process, 0, value);
-	if (role >= ROLE_PRE_CANDIDATE)
+	if (role == ROLE_PRE_CANDIDATE || role == ROLE_CANDIDATE || role == ROLE_LEADER)
 		show_log_roles(r);
 	return true;
 }
