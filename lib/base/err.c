@@ -178,7 +178,7 @@ void die_usage(const char *fmt, ...)
 	va_list args;
 
 	flush_answers();
-	snprintf(tail, sizeof(tail), "\nTry '%.*s --help'.\n", NAME_BYTES_MAX, err_tool_name());
+	snprintf(tail, sizeof(tail), "\n" ERR_HELP_HINT "%.*s --help'.\n", NAME_BYTES_MAX, err_tool_name());
 	va_start(args, fmt);
 	say(EXIT_USAGE, tail, fmt, args);
 	va_end(args);

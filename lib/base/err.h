@@ -36,6 +36,9 @@ void die(enum exit_status, const char *fmt, ...);
 /* Sets a function that gets each printed message, without the tool's name, and the status of die (else EXIT_DONE). */
 void err_observe(void (*observer)(enum exit_status, const char *message));
 
+/* Starts the last line of a usage error.  netfault looks for it in the output of other tools. */
+#define ERR_HELP_HINT "Try '"
+
 /* A usage error: the message, then `Try 'tool --help'.`, and status 2. */
 __attribute__((format(printf, 1, 2), noreturn))
 void die_usage(const char *fmt, ...);

@@ -80,7 +80,7 @@ void exit_keep_message(struct member *m, const char *lines)
 		while (start > lines && start[-1] != '\n')
 			start--;
 		/* The line after a usage error only refers to --help. */
-		if (*start != '\n' && strncmp(start, "Try '", strlen("Try '")) != 0)
+		if (*start != '\n' && strncmp(start, ERR_HELP_HINT, strlen(ERR_HELP_HINT)) != 0)
 			m->last_exit.message = strndup(start, strcspn(start, "\n"));
 	}
 }

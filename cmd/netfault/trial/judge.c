@@ -125,7 +125,7 @@ static const char *find_obstacle(const char *printed, int status)
 	/* Python prints a traceback first, unless the script itself does not compile. */
 	if (!line && pattern_matches("^  File \"", printed))
 		line = find_line(printed, (const char *[]){ "^(Syntax|Indentation|Tab)Error: ", NULL });
-	if (!line && WEXITSTATUS(status) == EXIT_USAGE && strstr(printed, "\nTry 'lincheck --help'."))
+	if (!line && WEXITSTATUS(status) == EXIT_USAGE && strstr(printed, "\n" ERR_HELP_HINT "lincheck "))
 		line = find_line(printed, (const char *[]){ "^lincheck: ", NULL });
 	return line;
 }
