@@ -303,6 +303,21 @@ setup() {
 	has_keys 5
 }
 
+@test "with a damaged marker, a node with several subdirectories of former files does not count towards the majority" {
+	writes 1 5 | simulate
+	mv n3 former
+	"$NODE" --id n3 --nodes n1,n2,n3 --data n3 </dev/null >/dev/null
+	mv former n3/damaged
+	cp -a n3/damaged n3/damaged.2
+	echo '008a52d3 {"aside":"damaged"}' >n3/rejoining
+	refuses 3 "reading 'n3/damaged.2', which may be outdated" n1 n3
+	salvages n1 n2 n3
+	has_keys 5
+	rm -r n3/damaged.2
+	salvages n1 n3
+	has_keys 5
+}
+
 @test "a single node is salvaged after damage to its segment's header" {
 	writes 1 5 | jq -c '{src: "c", dest: "n1", body: .}' | "$NODE" --id n1 --nodes n1 --data n1 --quiet
 	sed -i '1s/log/lug/' n1/00000001.log

@@ -117,7 +117,8 @@ static void close_subdirectory(struct folder *sub)
 
 struct guess {
 	struct folder *folder;
-	unsigned number;                /* 0: none */
+	unsigned number;                /* the highest; 0 for the name without a number */
+	unsigned candidates;
 };
 
 static int stop_at_file(struct visit *v, const char *name)
@@ -132,13 +133,15 @@ static void consider_subdirectory(void *ctx, const char *name)
 	struct guess *guess = ctx;
 	struct store_report ignored;
 	struct folder sub;
-	unsigned number;
+	unsigned number = 0;
 	char rest;
 
-	if (sscanf(name, MOVED_NAME ".%9u%c", &number, &rest) != 1 || number <= guess->number)
+	if (strcmp(name, MOVED_NAME) != 0 && sscanf(name, MOVED_NAME ".%9u%c", &number, &rest) != 1)
 		return;
-	if (open_subdirectory(guess->folder, name, &sub) && visit_files(&sub, stop_at_file, NULL, &ignored))
-		guess->number = number;
+	if (open_subdirectory(guess->folder, name, &sub) && visit_files(&sub, stop_at_file, NULL, &ignored)) {
+		guess->number = number > guess->number ? number : guess->number;
+		guess->candidates++;
+	}
 	close_subdirectory(&sub);
 }
 
@@ -155,12 +158,13 @@ struct aside_place aside_locate(const char *path)
 	struct folder f = { .fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) };
 	struct aside_place place = { .is_moving = has_content(f.fd, MOVING_MARKER) };
 	const char *marker = place.is_moving ? MOVING_MARKER : ASIDE_MARKER;
-	struct guess guess = { &f, 0 };
+	struct guess guess = { .folder = &f };
 
 	if (!read_marker(f.fd, marker, place.name)) {
 		place.is_guess = has_content(f.fd, marker);
 		if (place.is_guess)
 			(void)!folder_list(&f, consider_subdirectory, &guess);
+		place.is_ambiguous = guess.candidates > 1;
 		snprintf(place.name, sizeof(place.name), guess.number ? MOVED_NAME ".%u" : MOVED_NAME, guess.number);
 	}
 	if (f.fd >= 0)

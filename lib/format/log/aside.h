@@ -34,6 +34,7 @@ struct aside_place {
 	char name[FOLDER_NAME_BYTES_MAX];
 	bool is_moving;                 /* the files may be divided between the directory and the subdirectory */
 	bool is_guess;                  /* the marker is damaged: of the subdirectories with files, this has the highest number */
+	bool is_ambiguous;              /* there are several of them, and their numbers do not show which is the newest */
 };
 
 /* The directory at this path need not be locked. */

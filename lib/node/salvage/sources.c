@@ -75,15 +75,22 @@ static void add_former_files(struct sources *all, struct source *parent)
 		free(path);
 		return;
 	}
-	if (place.is_guess)
+	if (place.is_ambiguous)
+		warn("the marker of a rejoin in '%s' is damaged: reading '%s', which may be outdated; "
+		     "to be sure, keep only the subdirectory with the node's newest files there", parent->path, path);
+	else if (place.is_guess)
 		warn("the marker of a rejoin in '%s' is damaged: assuming that the node's former files are in '%s'", parent->path, path);
 	if (find_directory(all, &st))
 		free(path);
 	else
 		add_source(all, path, true);
 	former = find_directory(all, &st);
-	if (!place.is_moving || !former)
+	if (!former)
 		return;
+	former->is_uncertain = place.is_ambiguous && former->is_former;
+	if (!place.is_moving)
+		return;
+	parent->is_uncertain = place.is_ambiguous;
 	remains_share_sum(parent->files, former->files);
 	former->origin = parent->origin;
 }
@@ -469,7 +476,7 @@ uint64_t sources_voters(const struct sources *all, const struct members *config,
 	uint64_t voters = 0;
 
 	for (const struct source *s = all->source; s < all->source + all->count; s++) {
-		if (!passes[s->number] || source_may_be_old_copy(all, s, config))
+		if (!passes[s->number] || s->is_uncertain || source_may_be_old_copy(all, s, config))
 			continue;
 		for (uint32_t m = 0; m < config->count; m++)
 			voters |= (uint64_t)source_is_voter(all, s, &config->member[m]) << m;

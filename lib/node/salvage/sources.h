@@ -23,6 +23,7 @@ struct source {
 	const struct remains_facts *facts;
 	bool is_former;                 /* it is such a subdirectory */
 	bool is_rejoining;              /* it has the marker of a rejoin */
+	bool is_uncertain;              /* the node's newest files may be in another subdirectory, so it is not a witness */
 	bool has_data;                  /* it has an entry, a register or a snapshot */
 	bool is_doubtful;               /* it has lost its cluster's id, and nothing else shows yet that it belongs to this cluster */
 	char name[WIRE_NAME_BYTES_MAX + 1];     /* of the node, or "" if that is lost */
