@@ -2,7 +2,7 @@
 # Error replies name their cause in the field `reason`.  The suites on disks, memory, upgrades and starts check the other reasons.
 # shellcheck disable=SC2016 # the variables are those of jq
 # bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
-# inputs: $NODE lib/base/json/reason.c man/man7/faultline-protocol.7
+# inputs: $NODE netfault raft-node lib/base/json/reason.c man/man7/faultline-protocol.7
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -26,6 +26,11 @@ reasons() {
 	assert_output $'10 unknown_type\n11 missing_needs\n14 future_index\n20 null'
 }
 
+@test "raft-node refuses the requests for registers as unknown types" {
+	NODE=raft-node run -0 reasons '{type: ("propose", "change"), instance: "a", value: 1}' --nodes n1
+	assert_output $'10 unknown_type\n10 unknown_type'
+}
+
 @test "a change to a lock has a reason, also when its session repeats the reply" {
 	run -0 reasons '{type: "lease", lease: "l", ttl: 86400000, lock: "k"}, {type: "delete", key: "k"},
 		({type: "txn", txn: [["w", "k", 1]], session: "s", seq: 1} | ., .)' --nodes n1 --request-timeout 60s
@@ -46,6 +51,13 @@ reasons() {
 	assert_output $'11 no_leader\n11 no_leader'
 	run -0 reasons '{type: "write", key: 1, value: 1}' --join --request-timeout 100ms
 	assert_output '11 not_member'
+}
+
+@test "a volatile node without room for a snapshot lacks memory, not disk space" {
+	jq -nc '(range(100) | {type: "write", msg_id: ., key: ., value: ("x" * 200000)}), {type: "snapshot", msg_id: 100} |
+		{at: 1000000000, src: "c", dest: "n1", body: .}' >"$BATS_TEST_TMPDIR/requests"
+	run -0 netfault --lockstep --seed 1 --until 10s -n 1 -- "${NODE:-raft-node}" --volatile --memory 32M <"$BATS_TEST_TMPDIR/requests"
+	assert_line --regexp 'snapshot","reason":"memory_full","in_reply_to":100'
 }
 
 @test "a stale read at a node that is rejoining has the reason damaged" {

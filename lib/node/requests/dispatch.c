@@ -175,6 +175,15 @@ static bool is_unprobed(struct wire_text body)
 	return wire_true(&unprobed);
 }
 
+static void refuse_unknown_type(struct requests *r, const struct origin *from, struct wire_text type)
+{
+	struct wire_failure failure = { WIRE_NOT_SUPPORTED, REASON_UNKNOWN_TYPE, WIRE_UNKNOWN_TYPE };
+
+	if (wire_text_is(type, "propose") || wire_text_is(type, "change"))
+		failure.text = "registers need paxos-node, and this is raft-node";
+	outbox_reply_failure(r->outbox, from, failure, NULL, 0);
+}
+
 static void dispatch_to_class(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
 	struct origin admin = *from;
@@ -191,11 +200,8 @@ static void dispatch_to_class(struct requests *r, const struct origin *from, str
 			return;
 	if (wire_text_is(type, "init"))
 		outbox_reply_error(r->outbox, &admin, WIRE_MALFORMED, "this node is already initialized");
-	else if (wire_text_is(type, "propose") || wire_text_is(type, "change"))
-		outbox_reply_error(r->outbox, &admin, WIRE_NOT_SUPPORTED, "registers need paxos-node, and this is raft-node");
 	else
-		outbox_reply_failure(r->outbox, &admin, (struct wire_failure){ WIRE_NOT_SUPPORTED, REASON_UNKNOWN_TYPE, WIRE_UNKNOWN_TYPE },
-				     NULL, 0);
+		refuse_unknown_type(r, &admin, type);
 }
 
 void requests_receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body,
