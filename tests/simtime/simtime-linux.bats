@@ -13,7 +13,7 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
-same() { ${wrapper:+"$root/tests/simtime/linux/$wrapper"} "$root/tests/simtime/linux/run" "$@"; }
+same() { "$root/tests/simtime/linux/run" "$@"; }
 
 # intercepted PATTERN: lists the calls whose row in simtime's table matches.
 intercepted() {
@@ -32,14 +32,14 @@ intercepted() {
 @test "AIO matches Linux" { same aio; }
 @test "AIO on a host matches Linux" { same --host aio; }
 @test "pipes match Linux" { same pipes; }
-@test "TCP matches Linux" { wrapper=private-network same tcp; }
-@test "UDP matches Linux" { wrapper=private-network same udp; }
-@test "the lists of sockets match Linux" { wrapper=private-network same lists; }
-@test "the lists of sockets on a host match Linux" { wrapper=private-network same --host lists; }
+@test "TCP matches Linux" { same tcp; }
+@test "UDP matches Linux" { same udp; }
+@test "the lists of sockets match Linux" { same lists; }
+@test "the lists of sockets on a host match Linux" { same --host lists; }
 @test "the run's own terminals match Linux" { same terminals; }
-@test "invalid calls fail as on Linux, and change nothing" { wrapper=private-network same invalid; }
+@test "invalid calls fail as on Linux, and change nothing" { same invalid; }
 # bats test_tags=long
-@test "invalid calls on a host fail as on Linux, and change nothing" { wrapper=private-network same --host invalid; }
+@test "invalid calls on a host fail as on Linux, and change nothing" { same --host invalid; }
 @test "calls that would leak real time are refused or reported" { same refused; }
 
 @test "each family of tests/simtime/linux has a test here" {
