@@ -610,6 +610,7 @@ bool ending(void)
 		return false;
 	if (set.damages_last && set.machine != 2 && !set.in_memory && !survives_damage())
 		return false;
+	await_slow_replies();
 	if (set.machine)
 		judge_programs();
 	EACH_NODE(n, healthy())
