@@ -145,7 +145,7 @@ static json_t *answer_at(const struct call *c, uint64_t at)
 {
 	struct state state = *history->entry[at].state;
 
-	return model_lacks(&state, c->request) ? model_error(UNAVAILABLE) : model_run(&state, c->request, at, false, c->reply);
+	return model_lacks(&state, c->request) ? model_missing_needs() : model_run(&state, c->request, at, false, c->reply);
 }
 
 /* A follower with a full disk forwards reads to the leader. */

@@ -99,7 +99,7 @@ static void take_request(struct entry *e, uint64_t at, const struct state *befor
 		sessions_judge(history, at, before);
 	if (!e->ran)
 		return;
-	right = model_lacks(before, e->command) ? model_error(UNAVAILABLE) :
+	right = model_lacks(before, e->command) ? model_missing_needs() :
 		model_run(e->state, e->command, at, true, e->answer);
 	if (!same_answer(right, e->answer)) {
 		found(text_of("wrong answer to %s", string_of(field(e->command, "type"))),

@@ -156,10 +156,11 @@ const char *key_text(int key);
 /* Compares two key numbers, for qsort. */
 int key_order(const void *, const void *);
 bool key_has_prefix(int key, const json_t *prefix);
-/* Compares two answers, but for text, reason and in_reply_to.  A node adds some reasons only to the reply. */
+/* Compares two answers, but for their texts for people and in_reply_to. */
 bool same_answer(const json_t *, const json_t *);
 bool has_reason(const json_t *reply, const char *reason);
 json_t *model_error(int code);
+json_t *model_missing_needs(void);
 const struct lease *model_lease(const struct state *, const char *name);
 /* True if both names of sessions or leases start with the same @CLIENT/, or neither has a client. */
 bool model_same_client(const char *, const char *);

@@ -60,6 +60,14 @@ int key_order(const void *first, const void *second)
 	return (*a == '"') != (*b == '"') ? (*b == '"') - (*a == '"') : strcmp(a, b);
 }
 
+/* A node adds key_is_lock only to the reply, because sessions must store the same answer as on older nodes. */
+static bool is_compared(const json_t *answer, const char *name)
+{
+	if (!strcmp(name, "reason"))
+		return !has_reason(answer, "key_is_lock");
+	return strcmp(name, "text") && strcmp(name, "in_reply_to");
+}
+
 static bool is_within(const json_t *a, const json_t *b)
 {
 	const char *name;
@@ -67,8 +75,7 @@ static bool is_within(const json_t *a, const json_t *b)
 
 	memcpy(&object, &a, sizeof(object));
 	json_object_foreach(object, name, value)
-		if (strcmp(name, "text") && strcmp(name, "reason") && strcmp(name, "in_reply_to") &&
-		    !json_equal(value, field(b, name)))
+		if (is_compared(a, name) && !json_equal(value, field(b, name)))
 			return false;
 	return true;
 }
@@ -86,6 +93,11 @@ bool has_reason(const json_t *reply, const char *reason)
 json_t *model_error(int code)
 {
 	return json_pack("{s:s,s:i}", "type", "error", "code", code);
+}
+
+json_t *model_missing_needs(void)
+{
+	return json_pack("{s:s,s:i,s:s}", "type", "error", "code", UNAVAILABLE, "reason", "missing_needs");
 }
 
 static json_t *okay(const json_t *request)
