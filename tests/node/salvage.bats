@@ -313,9 +313,18 @@ setup() {
 	refuses 3 "reading 'n3/damaged.2', which may be outdated" n1 n3
 	salvages n1 n2 n3
 	has_keys 5
-	rm -r n3/damaged.2
+	mv n3/damaged.2 elsewhere
 	salvages n1 n3
 	has_keys 5
+}
+
+@test "with a damaged marker of an unfinished move and several subdirectories, the directory itself does not count" {
+	writes 1 5 | simulate
+	cp -a n3 copy
+	cp -a copy n3/damaged
+	cp -a copy n3/damaged.2
+	echo '008a52d3 {"aside":"damaged"}' >n3/rejoining.part
+	refuses 3 'may be outdated' n1 n3
 }
 
 @test "a single node is salvaged after damage to its segment's header" {

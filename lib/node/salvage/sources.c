@@ -77,7 +77,7 @@ static void add_former_files(struct sources *all, struct source *parent)
 	}
 	if (place.is_ambiguous)
 		warn("the marker of a rejoin in '%s' is damaged: reading '%s', which may be outdated; "
-		     "to be sure, keep only the subdirectory with the node's newest files there", parent->path, path);
+		     "leave the subdirectory with the node's newest files there, and move the others elsewhere", parent->path, path);
 	else if (place.is_guess)
 		warn("the marker of a rejoin in '%s' is damaged: assuming that the node's former files are in '%s'", parent->path, path);
 	if (find_directory(all, &st))
