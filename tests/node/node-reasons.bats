@@ -2,7 +2,7 @@
 # Error replies name their cause in the field `reason`.  The suites on disks, memory, upgrades and starts check the other reasons.
 # shellcheck disable=SC2016 # the variables are those of jq
 # bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
-# inputs: $NODE netfault raft-node lib/base/json/reason.c man/man7/faultline-protocol.7
+# inputs: $NODE netfault paxos-node raft-node lib/base/json/reason.c man/man7/faultline-protocol.7
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -51,6 +51,11 @@ reasons() {
 	assert_output $'11 no_leader\n11 no_leader'
 	run -0 reasons '{type: "write", key: 1, value: 1}' --join --request-timeout 100ms
 	assert_output '11 not_member'
+}
+
+@test "a register request beyond those that can be pending has the reason busy" {
+	NODE=paxos-node run -0 reasons 'range(4097) | {type: "propose", instance: "r\(.)", value: 1}' --nodes n1,n2,n3 --request-timeout 1s
+	assert_line '11 busy'
 }
 
 @test "a volatile node without room for a snapshot lacks memory, not disk space" {

@@ -304,7 +304,8 @@ static void advance_snapshot(struct requests *r, struct waiting *w)
 	else if (apply_snapshot_is_ready(r->apply, number_of(w)))
 		wait_reply(r, w, wire_text_of(kinds[ADMIN_SNAPSHOT].reply));
 	else if (space_snapshot_is_blocked(r->space) && !apply_snapshot_status(r->apply).receiving)
-		wait_fail_with(r, w, space_snapshot_refusal(r->space));
+		wait_fail_with(r, w, (struct wire_failure){ WIRE_UNAVAILABLE, space_snapshot_reason(r->space),
+							    WIRE_DISK_FULL "this node has no room for a snapshot" });
 }
 
 /* --- Receiving --- */

@@ -308,7 +308,8 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 		copy_bytes = apply_state_bytes(r->apply);
 	}
 	if (copy_bytes > room) {
-		outbox_reply_failure(r->outbox, &to, space_snapshot_refusal(r->space), NULL, 0);
+		outbox_reply_unavailable(r->outbox, &to, space_snapshot_reason(r->space),
+					 WIRE_DISK_FULL "the snapshot fits neither on the disk nor in memory; add space");
 		return true;
 	}
 	if (!make_room(r, room - copy_bytes) || !fetch_protocol_state(r, w, NULL) || !apply_open_snapshot(r->apply, &index, &fd))

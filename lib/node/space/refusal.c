@@ -76,11 +76,9 @@ void space_put_request_refusal(const struct space *s, struct buf *text)
 	buf_putc(text, '\0');
 }
 
-struct wire_failure space_snapshot_refusal(const struct space *s)
+enum wire_reason space_snapshot_reason(const struct space *s)
 {
-	if (memory_holds_files(&s->memory))
-		return (struct wire_failure){ WIRE_UNAVAILABLE, REASON_MEMORY_FULL, WIRE_MEMORY_FULL "this node has no room for a snapshot" };
-	return (struct wire_failure){ WIRE_UNAVAILABLE, REASON_DISK_FULL, WIRE_DISK_FULL "this node has no room for a snapshot; add space" };
+	return memory_holds_files(&s->memory) ? REASON_MEMORY_FULL : REASON_DISK_FULL;
 }
 
 /* --- The status --- */

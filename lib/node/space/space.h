@@ -120,8 +120,8 @@ bool space_snapshot_fits(const struct space *);
 bool space_snapshot_may_start(const struct space *);
 /* True if no snapshot is in progress, and none can start before space is added. */
 bool space_snapshot_is_blocked(const struct space *);
-/* The error for a request that needs a snapshot while that is true. */
-struct wire_failure space_snapshot_refusal(const struct space *);
+/* Why it is blocked.  The files of a volatile node count towards its memory. */
+enum wire_reason space_snapshot_reason(const struct space *);
 /* Call before each write to a snapshot file.  `received` is the size so far of a peer's snapshot.  False: abandon the file. */
 bool space_snapshot_may_write(struct space *, uint64_t received, size_t bytes);
 /* A snapshot was completed or abandoned with this many bytes.  `estimate` is 0 for a received one. */
