@@ -13,10 +13,10 @@ setup() {
 	node=${NODE:-raft-node}
 }
 
-# errors JQ [MEMBERS]: sends the bodies that the jq program yields to n1, and prints the distinct texts of the errors.
+# errors JQ: sends the bodies that the jq program yields to n1, and prints the distinct texts of the errors.
 errors() {
 	jq -nc "foreach ($1) as \$body (0; . + 1; {src: \"c\", dest: \"n1\", body: (\$body + {msg_id: .})})" |
-		"$node" --quiet --volatile --id n1 --nodes "${2:-n1}" --request-timeout "${timeout:-60s}" 2>/dev/null |
+		"$node" --quiet --volatile --id n1 --nodes n1 --request-timeout 60s 2>/dev/null |
 		grep -o '"text":"[^"]*' | cut -c 9- | sort -u
 }
 
@@ -43,12 +43,6 @@ errors() {
 	run errors '{type: "lease", lease: "l", ttl: 86400000},
 		{type: "txn", txn: [range(10001) | ["w", ., 1], ["bind", ., "l"]]}'
 	assert_output 'too many keys are bound to the lease: the limit is 10000'
-}
-
-@test "a register request beyond those that can be pending gets the limit" {
-	[ "$node" = paxos-node ] || skip "only Paxos has registers"
-	timeout=1s run errors 'range(4097) | {type: "propose", instance: "r\(.)", value: 1}' n1,n2,n3
-	assert_line --partial 'too many register requests are pending on this node: the limits are 4096 requests'
 }
 
 @test "a register beyond the greatest number gets that limit" {

@@ -53,16 +53,19 @@ reasons() {
 	assert_output '11 not_member'
 }
 
-@test "a register request beyond those that can be pending has the reason busy" {
-	NODE=paxos-node run -0 reasons 'range(4097) | {type: "propose", instance: "r\(.)", value: 1}' --nodes n1,n2,n3 --request-timeout 1s
-	assert_line '11 busy'
+@test "a register request beyond those that can be pending gets the limit and the reason busy" {
+	jq -nc 'range(4097) | {at: 1000000000, src: "c", dest: "n1", body: {type: "propose", msg_id: ., instance: "r\(.)", value: 1}}' \
+		>"$BATS_TEST_TMPDIR/requests"
+	# The delay keeps every request pending until the run ends.
+	run -0 netfault --lockstep --seed 1 --until 1100ms -n 3 --delay 1s -- paxos-node --volatile <"$BATS_TEST_TMPDIR/requests"
+	assert_line --regexp '"code":11,"text":"too many register requests are pending on this node: the limits are 4096 requests.*"reason":"busy"'
 }
 
 @test "a volatile node without room for a snapshot lacks memory, not disk space" {
 	jq -nc '(range(100) | {type: "write", msg_id: ., key: ., value: ("x" * 200000)}), {type: "snapshot", msg_id: 100} |
 		{at: 1000000000, src: "c", dest: "n1", body: .}' >"$BATS_TEST_TMPDIR/requests"
 	run -0 netfault --lockstep --seed 1 --until 10s -n 1 -- "${NODE:-raft-node}" --volatile --memory 32M <"$BATS_TEST_TMPDIR/requests"
-	assert_line --regexp 'snapshot","reason":"memory_full","in_reply_to":100'
+	assert_line --partial '"disk full: this node has no room for a snapshot","reason":"memory_full","in_reply_to":100'
 }
 
 @test "a stale read at a node that is rejoining has the reason damaged" {
