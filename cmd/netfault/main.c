@@ -54,7 +54,7 @@ static const struct opt options[] = {
 	  "as NAME=ADDR[,ADDR...]" },
 	{ OPT_TCP, "tcp", "PROXY", .help = "proxy TCP connections to a server, as PORT=HOST:PORT" },
 	{ OPT_PROXIES, "proxies", NULL, .help = "start without proxies, for 'kv net proxy' to add them" },
-	{ OPT_LISTEN, "listen", "ADDR", .help = "accept clients and peers on ADDR" },
+	{ OPT_LISTEN, "listen", "ADDR", .help = "accept clients and peers on ADDR, or without -n also nodes" },
 	{ OPT_LISTEN_CONTROL, "listen-control", "ADDR", .help = "accept only admin and fault requests on ADDR" },
 	{ OPT_LISTEN_CLIENTS, "listen-clients", "ADDR", .help = "accept only data requests on ADDR" },
 	{ OPT_LISTEN_PEERS, "listen-peers", "ADDR", .help = "accept only peers on ADDR" },
@@ -169,6 +169,7 @@ static const struct opt_tool tool = {
 	.name = "netfault",
 	.usage = "netfault [options] -n COUNT -- COMMAND [ARGUMENT ...]\n"
 		 "netfault [options] -n NAME=COMMAND ...\n"
+		 "netfault [options] --listen ADDR\n"
 		 "netfault --hosts [options] --client NAME=COMMAND -n COUNT -- SERVER\n"
 		 "netfault --tcp PORT=HOST:PORT ... [faults]\n"
 		 "... | netfault [faults] | ...\n"
@@ -176,7 +177,7 @@ static const struct opt_tool tool = {
 	.purpose = "Run processes on a simulated network and inject faults.  Nodes exchange JSON lines, which are "
 		   "routed by their dest field; stdin, stdout and --listen connections are clients.  With --hosts, "
 		   "nodes and clients are unmodified programs that use TCP and UDP.  Without nodes, netfault is a "
-		   "filter that applies the faults to its input.",
+		   "hub to which nodes connect at --listen, or else a filter that applies the faults to its input.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
 	.ending = "{id} in COMMAND is replaced by the node's name.  Exit status: 0 success; 1 a node, client or check "
@@ -337,6 +338,7 @@ static void parse(struct setup *s, int argc, char **argv)
 	for (w = s->net.word; w->id; w++)
 		take(s, &(struct opt_state){ .given = w->is_short ? "-n" : w->flag, .argument = w->argument }, w->id);
 	net_setup_ready(&s->net);
+	net_setup_hub(&s->net);
 	s->net.options.trial.twice &= !s->net.options.virtual_time.stop;
 	s->net.options.topology.argv = o.operand < argc ? argv + o.operand : NULL;
 	if (o.operand < argc && !s->net.options.topology.nodes && opt_advice(&tool, argv[o.operand]))

@@ -12,12 +12,13 @@ enum mode {
 	REAL_WORKLOAD = 1 << 4,
 	LOCKSTEP = 1 << 5,              /* local nodes in virtual time */
 	LOCKSTEP_WORKLOAD = 1 << 6,
-	LISTENING = 1 << 7,             /* in addition to one of the above: clients can connect */
+	HUB = 1 << 7,                   /* no nodes, peers or servers: nodes connect to --listen */
+	LISTENING = 1 << 8,             /* in addition to one of the above: clients can connect */
 
 	VIRTUAL_TIME = LOCKSTEP | LOCKSTEP_WORKLOAD,
-	SOCKETS = PROXY | RELAY | REAL | REAL_WORKLOAD,
+	SOCKETS = PROXY | RELAY | HUB | REAL | REAL_WORKLOAD,
 	NODES = REAL | REAL_WORKLOAD | VIRTUAL_TIME,
-	LINES = WIRE | RELAY | NODES,
+	LINES = WIRE | RELAY | HUB | NODES,
 };
 
 /*
@@ -28,7 +29,7 @@ static const struct use { const char *options; unsigned modes, ignored; } uses[]
 	{ "node group until seed trace replay check-plan hand-over", .modes = LINES | PROXY },
 	{ "loss delay duplicate reorder corrupt rate link plan nemesis every heal-after calm", .modes = LINES | PROXY },
 	{ "truncate cut-at queue", .modes = LINES | LISTENING, .ignored = PROXY },
-	{ "client-links", .modes = PROXY | RELAY | NODES },
+	{ "client-links", .modes = PROXY | RELAY | HUB | NODES },
 	{ "service maelstrom", .modes = RELAY | NODES | LISTENING, .ignored = PROXY },
 	{ "drain", .modes = RELAY | REAL | LOCKSTEP | LISTENING,
 	  .ignored = WIRE | PROXY | REAL_WORKLOAD | LOCKSTEP_WORKLOAD },
@@ -37,7 +38,8 @@ static const struct use { const char *options; unsigned modes, ignored; } uses[]
 	{ "certificate certificate-key certificate-name hosts-authority clients-authority", .modes = SOCKETS },
 	{ "tcp", .modes = SOCKETS, .ignored = VIRTUAL_TIME },
 	{ "members", .modes = NODES, .ignored = RELAY },
-	{ "no-hints restart workload", .modes = NODES },
+	{ "no-hints", .modes = HUB | NODES },
+	{ "restart workload", .modes = NODES },
 	{ "supervise", .modes = REAL },
 	{ "keep", .modes = REAL_WORKLOAD | VIRTUAL_TIME },
 	{ "lockstep virtual hosts look-cost twice client requests scratch lose-unsynced stop judge fault-chain",
@@ -94,6 +96,8 @@ static enum mode mode_of(const struct net_options *o, bool workload)
 		return workload ? LOCKSTEP_WORKLOAD : LOCKSTEP;
 	if (workload)
 		return REAL_WORKLOAD;
+	if (o->topology.is_hub)
+		return HUB;
 	return o->topology.nodes ? REAL : o->topology.peers ? RELAY : o->topology.proxies ? PROXY : WIRE;
 }
 
@@ -114,6 +118,10 @@ _Noreturn static void die_of_mode(const char *option, unsigned modes, enum mode 
 		die_usage("--%s needs --lockstep", option);
 	if (mode & VIRTUAL_TIME)
 		die_of_conflict(option, clock);
+	if (mode == HUB)
+		die_usage("--%s needs nodes that netfault starts: give -n COUNT or -n NAME=COMMAND", option);
+	if (modes == SOCKETS && modes_lists("listen-control listen-clients listen-peers", option))
+		die_usage("--%s needs nodes: give -n COUNT or -n NAME=COMMAND, or --listen ADDR for a hub", option);
 	die_without_nodes(option);
 }
 

@@ -253,6 +253,14 @@ void net_setup_listen(struct net_setup *s, const struct opt_state *o, enum acces
 	s->listen[s->options.real_time.listens++] = (struct net_listen){ .address = o->argument, .access = access };
 }
 
+void net_setup_hub(struct net_setup *s)
+{
+	struct net_options *o = &s->options;
+
+	for (size_t i = 0; i < o->real_time.listens; i++)
+		o->topology.is_hub |= s->listen[i].access == ACCESS_ALL && net_is_wire(o) && !o->lockstep && !s->workload.workload;
+}
+
 void net_setup_relay(struct net_setup *s, const struct opt_state *o)
 {
 	static const char separator[] = "=unix:";

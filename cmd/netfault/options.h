@@ -49,6 +49,8 @@ void net_setup_group(struct net_setup *, const struct opt_state *);
 void net_setup_client(struct net_setup *, const struct opt_state *);
 /* Adds the client host of --ready, if that was given.  Call it after all other options. */
 void net_setup_ready(struct net_setup *);
+/* Decides whether the run is a hub.  Call it after all options. */
+void net_setup_hub(struct net_setup *);
 void net_setup_tcp(struct net_setup *, const struct opt_state *);
 void net_setup_service(struct net_setup *, const struct opt_state *);
 void net_setup_rights(struct net_setup *, const char *path);

@@ -114,7 +114,7 @@ void net_warn_without_effect(const struct net_setup *s)
 		names[count++] = o->topology.peer[i].name;
 	for (size_t i = 0; i < s->orders && !warned; i++) {
 		const struct fault_order *order = &s->order[i];
-		const char *why = net_cuts_only_nodes(o) ? plan_without_effect(order, names, count) : NULL;
+		const char *why = net_cuts_only_nodes(o) && !o->topology.is_hub ? plan_without_effect(order, names, count) : NULL;
 
 		if (!why && order->at_ns > net_planned_end(o) && order->kind != FAULT_ORDER_HEAL && order->kind != FAULT_ORDER_CALM)
 			why = "this fault is due after the end of the run: increase --until";
@@ -146,6 +146,8 @@ static void check_nemesis(struct net_setup *s)
 		*nemesis &= can;
 	if (!network && *nemesis & ~can)
 		die_usage("--nemesis: without nodes, only loss and slow are possible");
+	if (!all && s->options.topology.is_hub && *nemesis & of_processes)
+		die_usage("--nemesis: crash, crash-all, kill and pause need the nodes' processes, which a hub does not have");
 	if (!all && !s->options.topology.nodes && !s->options.topology.proxies && *nemesis & of_processes)
 		warn("--nemesis: crash, crash-all, kill and pause have no effect without local nodes");
 	if (*nemesis & ~can)
@@ -162,6 +164,8 @@ static void check_kinds(const struct net_setup *s)
 
 		if (kind == FAULT_ORDER_SKEW && !s->options.lockstep)
 			net_wrong_order(&s->place[i], "clock skew needs --lockstep");
+		if (s->options.topology.is_hub && fault_is_of_node(kind))
+			net_wrong_order(&s->place[i], NET_NEEDS_PROCESS);
 		if (!network && fault_is_of_node(kind))
 			net_wrong_order(&s->place[i], "this fault needs nodes");
 		/* A wire knows only the names that its faults mention, so it cannot choose nodes at random. */

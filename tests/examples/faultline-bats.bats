@@ -26,8 +26,8 @@ examples() {
 }
 
 @test "the suites of the page pass as they stand there" {
-	examples beginning store
-	for suite in $(scaled 'beginning store' store); do
+	examples beginning store hub
+	for suite in $(scaled 'beginning store hub' 'store hub'); do
 		suites $suite
 		assert_all_passed
 		assert_line "1..$(grep -c '^@test' $suite.bats)"

@@ -159,7 +159,7 @@ cluster_wait_leader() {
 		[ ${#_nodes[@]} -gt 0 ] && faultline_poll "$_seconds" faultline_led $# "${_nodes[@]}"
 	do
 		[ -z "${BATS_INTERRUPTED:-}" ] || return 1
-		[ ${#_nodes[@]} -gt 0 ] || faultline_fail 'cluster_wait_leader: no node is running' || return 1
+		[[ ${#_nodes[@]} -gt 0 || -n $faultline_is_hub ]] || faultline_fail 'cluster_wait_leader: no node is running' || return 1
 		((SECONDS < _end)) ||
 			faultline_fail "no leader within $FAULTLINE_PATIENCE s; the nodes' replies:" "$(faultline_said "${_nodes[@]}")" || return 1
 		_seconds=$((_seconds * 2 < FAULTLINE_PATIENCE ? _seconds * 2 : FAULTLINE_PATIENCE))

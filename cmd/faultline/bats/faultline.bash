@@ -198,14 +198,29 @@ cluster_start() {
 		faultline_fail "usage: cluster_start [-C DIR] COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]" || return 1
 	faultline_new_directory "$_dir" || return 1
 	faultline_whole_paths "$1"
+	faultline_start_netfault cluster_start -n "$1" "${_options[@]}" -- "${_words[@]}"
+}
+
+# hub_start [OPTION...]: the suite connects the nodes, at $FAULTLINE_SERVER.
+hub_start() {
+	local _dir='' _is_empty=1 _words=() _options=("$@")
+	faultline_may_start hub_start && faultline_new_directory || return 1
+	faultline_whole_paths 0
+	faultline_start_netfault hub_start "${_options[@]}" || return 1
+	faultline_is_hub=1
+}
+
+# faultline_start_netfault CALLER ARGUMENT...: takes the seed from `_options`.
+faultline_start_netfault() {
+	faultline_is_hub=
 	faultline_guard
 	faultline_take_seed "${_options[@]}"
 	faultline_spawn /dev/null "$faultline_dir/netfault.log" "${faultline_tools}netfault" --seed "$faultline_seed" \
-		--trace "$faultline_dir/trace" --listen tcp:127.0.0.1:0 -n "$1" "${_options[@]}" -- "${_words[@]}"
+		--trace "$faultline_dir/trace" --listen tcp:127.0.0.1:0 "${@:2}"
 	faultline_pid=$!
 	# Once it answers, it has started them all.
 	faultline_eventually faultline_listens && [ -n "$faultline_port" ] && faultline_running_nodes ||
-		faultline_fail "cluster_start: netfault did not start:" "$(faultline_last_words netfault)" || return 1
+		faultline_fail "$1: netfault did not start:" "$(faultline_last_words netfault)" || return 1
 	export FAULTLINE_SERVER=tcp:127.0.0.1:$faultline_port
 }
 

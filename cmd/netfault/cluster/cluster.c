@@ -82,8 +82,21 @@ void cluster_trim(struct cluster *c)
 	router_trim(&c->router);
 }
 
+/* A hub cannot check the names in its faults at the start. */
+static void warn_of_absent_nodes(const struct cluster *c)
+{
+	for (size_t i = 0; i < c->network.awaited; i++) {
+		const struct wire_text name = wire_text_of(c->network.names[i]);
+		const struct router_end *e = ends_find(&c->router.ends, name);
+
+		if (!(e && end_owns(e, name)) && fault_net_node(c->network.traffic->net, name.p, name.len) >= 0)
+			warn("a fault names '%s', but no such node has connected", name.p);
+	}
+}
+
 void cluster_close(struct cluster *c)
 {
+	warn_of_absent_nodes(c);
 	losses_report(&c->router.losses);
 	run_update_clock(c->run);
 	c->run->status = network_close(&c->network, c->run->now_ns, c->run->status);
@@ -122,6 +135,13 @@ void cluster_node_exited(struct cluster *c, struct member *m, int status, bool r
 		trace_death(network_trace(&c->network), c->run->now_ns, m->end->name, status, requested);
 }
 
+void cluster_trace_peer(struct cluster *c, const char *name)
+{
+	run_update_clock(c->run);
+	if (c->network.trace)
+		trace_peer(network_trace(&c->network), c->run->now_ns, name, false);
+}
+
 static void send_peer_down(struct cluster *c, struct router_end *to, const char *name)
 {
 	struct buf *line = deliver_begin(&c->router.delivery, "net", wire_text_of(to->name));
@@ -138,13 +158,14 @@ static void send_peer_down(struct cluster *c, struct router_end *to, const char 
 void cluster_announce_down(struct cluster *c, const struct router_end *gone)
 {
 	const struct ends *ends = &c->router.ends;
+	const bool is_witness = gone->role == ROUTER_NODE || c->run->options->topology.is_hub;
 
 	if (c->run->options->cluster.no_hints || !gone->in)
 		return;
 	for (size_t i = 0; i < ends->nodes; i++) {
 		struct router_end *e = ends->listed[i];
 
-		if (e->up && e != gone && e->in == gone->in && (e->role == ROUTER_NODE || gone->role == ROUTER_NODE))
+		if (e->up && e != gone && e->in == gone->in && (e->role == ROUTER_NODE || is_witness))
 			send_peer_down(c, e, gone->name);
 	}
 }

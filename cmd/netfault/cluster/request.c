@@ -1,5 +1,6 @@
 /* request: see request.h */
 #include "cmd/netfault/cluster/request.h"
+#include "lib/core/fault/kinds.h"
 #include "lib/format/plan/plan.h"
 #include "cmd/netfault/cluster/exits.h"
 #include "cmd/netfault/kit/message.h"
@@ -199,7 +200,9 @@ static void order(struct requests *r, const struct wire_line *line)
 		return;
 	}
 	kills = o.kind == FAULT_ORDER_CRASH || o.kind == FAULT_ORDER_RESTART;
-	if (kills && (why = refused(r, &o))) {
+	if (r->run->options->topology.is_hub && fault_is_of_node(o.kind)) {
+		deliver_error(r->delivery, src, msg_id, WIRE_NOT_SUPPORTED, NET_NEEDS_PROCESS);
+	} else if (kills && (why = refused(r, &o))) {
 		deliver_error(r->delivery, src, msg_id, WIRE_PRECONDITION, why);
 	} else if ((why = kills ? kill_nodes(r, line, &o, &error.warning) : order_fault(r, &o, &id))) {
 		/* A well-formed heal can fail only because its fault has ended or never existed. */

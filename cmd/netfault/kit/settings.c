@@ -16,7 +16,7 @@ bool net_is_member(const struct net_options *o, const char *name)
 
 bool net_cuts_only_nodes(const struct net_options *o)
 {
-	return (o->topology.nodes || o->topology.peers) && !o->topology.tcps && !o->topology.proxies;
+	return !net_is_wire(o) && !o->topology.tcps && !o->topology.proxies;
 }
 
 void net_wrong_order(const struct net_place *p, const char *why)

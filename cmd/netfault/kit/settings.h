@@ -27,6 +27,8 @@ enum {
 /* In --relay and --background. */
 #define NET_CLIENT_PLACEHOLDER "{client}"
 
+#define NET_NEEDS_PROCESS "this fault needs the node's process, which a hub does not have: signal the process yourself, or use isolate"
+
 struct net_node {
 	char *name;
 	const char *command;            /* for sh -c; NULL: net_options.argv */
@@ -89,6 +91,7 @@ struct net_topology {
 	const struct net_tcp *tcp;
 	size_t tcps;
 	bool proxies;                   /* --tcp or --proxies was given */
+	bool is_hub;                    /* the options have no nodes, peers or proxies, and nodes connect to --listen */
 	unsigned services;              /* bits, by service_name */
 	const char *members;            /* the names that init lists, with commas; NULL: all.  If it names no node of a
 					   group, all nodes of that group are members */
@@ -174,7 +177,7 @@ struct net_options {
 /* Is it a filter for one direction of a wire, from stdin to stdout? */
 static inline bool net_is_wire(const struct net_options *o)
 {
-	return !o->topology.nodes && !o->topology.peers && !o->topology.proxies;
+	return !o->topology.nodes && !o->topology.peers && !o->topology.proxies && !o->topology.is_hub;
 }
 
 /* True if proxies are its only job.  Only then can clients add and remove them. */

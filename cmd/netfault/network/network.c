@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { HOSTS_DELAY_NS = 1000000 };
+enum { HOSTS_DELAY_NS = 1000000, STAND_INS = 64 };
 
 /* --- Names --- */
 
@@ -59,20 +59,22 @@ static bool known(const struct fault_options *f, const char *name)
 	return false;
 }
 
-/* A wire has the nodes that its faults name.  Patterns, draws and "client" are not names. */
-static void name_of_wire(struct network *r, struct fault_options *f)
+/* Adds the words of the faults as nodes: either the names, or the patterns and draws.  "client" is neither. */
+static char *name_from_faults(struct network *r, struct fault_options *f, size_t most, bool stand_ins)
 {
 	size_t count = f->order_count;
 	const struct fault_order *orders = r->replay ? trace_replay_orders(r->replay, &count) : f->orders;
 	struct buf all = { 0 };
 
+	for (size_t i = 0; stand_ins && i < STAND_INS; i++)
+		buf_printf(&all, "?-%zu,", i);
 	for (size_t i = 0; i < count; i++)
 		buf_printf(&all, "%s,", orders[i].nodes ? orders[i].nodes : "");
 	buf_putc(&all, '\0');
-	r->wire_names = all.at;
-	for (char *name = strtok(all.at, ",|<>"); name && f->node_count < FAULT_NODES_MAX; name = strtok(NULL, ",|<>"))
-		if (!strpbrk(name, "*?") && strcmp(name, "client") != 0 && !known(f, name))
+	for (char *name = strtok(all.at, ",|<>"); name && f->node_count < most; name = strtok(NULL, ",|<>"))
+		if ((strpbrk(name, "*?") != NULL) == stand_ins && strcmp(name, "client") != 0 && !known(f, name))
 			r->names[f->node_count++] = name;
+	return all.at;
 }
 
 /* --- Beginning and end --- */
@@ -90,6 +92,25 @@ static struct trace *open_trace(const struct net_options *o, const struct fault_
 	return trace;
 }
 
+/*
+ * The model checks the planned faults, and chooses the nemesis' kinds, by the nodes that it starts with.  A hub has none yet, so
+ * stand-ins take their place meanwhile.  A pattern stands in for the nodes that will match it.
+ */
+static struct traffic *open_hub_traffic(struct network *r, struct traffic_options *t, size_t *bad, const char **why)
+{
+	char *stand_ins;
+	struct traffic *traffic;
+
+	r->awaited = t->fault.node_count;
+	t->fault.nodes_max = FAULT_NODES_MAX;
+	stand_ins = name_from_faults(r, &t->fault, FAULT_NODES_MAX, true);
+	traffic = traffic_new(t, bad, why);
+	while (traffic && t->fault.node_count > r->awaited)
+		traffic_remove_node(traffic, r->names[--t->fault.node_count]);
+	free(stand_ins);
+	return traffic;
+}
+
 void network_open(struct network *r, const struct net_options *o, size_t bytes_max)
 {
 	struct traffic_options t = {
@@ -104,20 +125,22 @@ void network_open(struct network *r, const struct net_options *o, size_t bytes_m
 	t.fault.clients_known = r->clients;
 	t.fault.server_first = o->topology.nodes;
 	t.fault.server_count = o->topology.tcps;
-	t.fault.clients |= !o->topology.nodes && !o->topology.peers;
+	t.fault.clients |= !o->topology.nodes && !o->topology.peers && !o->topology.is_hub;
 	t.fault.open = net_is_wire(o);
 	t.fault.skew = o->lockstep;
 	t.fault.disks = o->virtual_time.hosts;
 	if (net_is_wire(o))
-		name_of_wire(r, &t.fault);
+		r->wire_names = name_from_faults(r, &t.fault, FAULT_NODES_MAX, false);
 	else
 		name_nodes(r, &t.fault);
+	if (o->topology.is_hub)
+		r->wire_names = name_from_faults(r, &t.fault, NET_NODES_MAX, false);
 	t.trace = r->trace = open_trace(o, &t.fault);
 	if (o->faults.chain) {
 		t.chain = r->chain = chain_new(&t.fault, o->faults.chain);
 		t.fault.nemesis = 0;
 	}
-	r->traffic = traffic_new(&t, &bad, &why);
+	r->traffic = o->topology.is_hub ? open_hub_traffic(r, &t, &bad, &why) : traffic_new(&t, &bad, &why);
 	if (!r->traffic && !why)
 		die(EXIT_SYSTEM, "no memory");
 	if (!r->traffic && r->replay)

@@ -14,10 +14,11 @@
 
 struct network {
 	const struct net_options *options;
-	const char *names[FAULT_NODES_MAX];     /* nodes, servers, peers; of a wire: those that its faults name */
+	const char *names[FAULT_NODES_MAX];     /* nodes, servers, peers; of a wire or a hub: those that its faults name */
+	size_t awaited;                 /* of a hub: how many of them */
 	size_t group[NET_NODES_MAX + NET_TCPS_MAX];     /* of each local one: which group it is in, 0 for none */
 	const char *clients[NET_PROCESSES_MAX + SERVICES];      /* those that are processes, and services */
-	char *wire_names;               /* a wire's names have their memory here */
+	char *wire_names;               /* the names of a wire or a hub have their memory here */
 	uint64_t seed;                  /* of the options, or of the replayed trace */
 	struct trace *trace;            /* NULL: none */
 	const struct trace_replay *replay;      /* NULL: none */

@@ -1,6 +1,7 @@
 /* net: see net.h */
 #include "cmd/netfault/realtime/net.h"
 #include "cmd/netfault/realtime/ends/accepted.h"
+#include "cmd/netfault/realtime/ends/hub.h"
 #include "cmd/netfault/realtime/ends/stdio_client.h"
 #include "cmd/netfault/realtime/port/bounds.h"
 #include "cmd/netfault/realtime/renewal.h"
@@ -43,7 +44,7 @@ struct net {
 static const char *set_peer(void *net, const struct net_peer *peer)
 {
 	struct net *n = net;
-	const char *why = peers_set(&n->peers, peer);
+	const char *why = n->run.options->topology.is_hub ? hub_forget(&n->clients, peer) : peers_set(&n->peers, peer);
 
 	accepted_update_peers(&n->clients);
 	return why;
@@ -246,6 +247,8 @@ static void close_net(struct net *n)
 	ports_close(&n->ports);
 	close_loop(n);
 	peers_free(&n->peers);
+	if (n->run.options->topology.is_hub)
+		hub_free(&n->cluster.router.ends);
 }
 
 enum exit_status net_run(const struct net_options *options)

@@ -55,6 +55,7 @@ static void put_groups(struct buf *b, const struct ends *ends)
 /* A late line for a client that has left gets no reply. Nor does stdin, whose lines are often generated. */
 bool admit_reject_unknown_dest(struct admission *a, struct router_end *from, const char *text, size_t len, struct wire_text dest)
 {
+	const bool is_hub = a->ends->run->options->topology.is_hub;
 	struct wire_line line;
 	struct buf why = { 0 };
 
@@ -64,12 +65,15 @@ bool admit_reject_unknown_dest(struct admission *a, struct router_end *from, con
 	if (a->ends->unclear && wire_text_is(dest, "*")) {
 		buf_puts(&why, "this leads to several groups, and the request names none");
 		put_groups(&why, a->ends);
+	} else if (is_hub && wire_text_is(dest, "*")) {
+		buf_puts(&why, "no node is connected to the hub");
 	} else {
-		buf_printf(&why, "there is no node '%.*s'", (int)dest.len, dest.p);
+		buf_printf(&why, is_hub ? "no node '%.*s' has connected to the hub" : "there is no node '%.*s'", (int)dest.len, dest.p);
 		put_nodes(&why, a->ends);
 	}
 	buf_putc(&why, '\0');
-	reply_error(a, from, &line, WIRE_NO_NODE, why.at);
+	/* The node of a hub may yet connect, so the client should retry. */
+	reply_error(a, from, &line, is_hub ? WIRE_UNAVAILABLE : WIRE_NO_NODE, why.at);
 	buf_release(&why);
 	return true;
 }

@@ -11,7 +11,7 @@
 
 enum router_role {
 	ROUTER_NODE,
-	ROUTER_PEER,                    /* a remote node or, with `is_group`, a remote group */
+	ROUTER_PEER,                    /* a remote node, the node of a hub or, with `is_group`, a remote group */
 	ROUTER_GROUP,                   /* the name of a group of local nodes */
 	ROUTER_CLIENT,
 	ROUTER_SERVICE,                 /* a server that is built into netfault */
@@ -30,6 +30,8 @@ enum router_loss {
 	LOSS_REPORTED,                  /* stdout failed; that was reported, so the lines are not */
 	LOSSES,
 };
+
+#define END_ECHO_ADVICE "echoes its input, as a terminal does: start it without one, as with ssh -T"
 
 struct router_end;
 
@@ -69,6 +71,7 @@ struct router_end {
 	struct router_group *in;        /* NULL: the end is a group itself */
 	bool outside;                   /* --members does not list it */
 	bool warned_partial;            /* its missing final newline has been reported */
+	bool echoes;                    /* it has returned a line that it received */
 
 	/* Clients: */
 	bool is_guarded;                /* the check of rights has written each of its lines */

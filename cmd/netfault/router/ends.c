@@ -49,8 +49,11 @@ static int by_name(const void *a, const void *b)
 static void nodes_changed(struct ends *ends)
 {
 	size_t groups = ends->run->options->topology.groups;
-	bool others = ends->single.count;
+	bool others;
 
+	if (ends->run->options->topology.is_hub)
+		ends->single.count = ends->nodes;
+	others = ends->single.count;
 	/* Sorting makes all hosts send the same node_ids, whatever the order of their options. */
 	if (ends->nodes > ends->here)
 		qsort(ends->listed, ends->nodes, sizeof(struct router_end *), by_name);
@@ -93,11 +96,13 @@ char *ends_label(const char *what, const char *name)
 /* False: there are too many names. */
 static bool add(struct ends *ends, struct router_end *e)
 {
+	const bool is_hub = ends->run->options->topology.is_hub;
+
 	if (!names_put(&ends->names, e->name, strlen(e->name), e))
 		return false;
 	e->in = group_of(ends, e);
-	e->access = e->role == ROUTER_PEER ? ACCESS_PEERS : ACCESS_NONE;
-	e->label = ends_label(e->role == ROUTER_NODE ? "node" : e->is_group ? "group" : "peer", e->name);
+	e->access = is_hub ? ACCESS_ALL : e->role == ROUTER_PEER ? ACCESS_PEERS : ACCESS_NONE;
+	e->label = ends_label(e->role == ROUTER_NODE || is_hub ? "node" : e->is_group ? "group" : "peer", e->name);
 	ends->node[ends->nodes] = ends->listed[ends->nodes] = e;
 	ends->nodes++;
 	return true;
@@ -145,10 +150,17 @@ bool ends_add_peer(struct ends *ends, struct router_end *e)
 	if (!add(ends, e))
 		return false;
 	nodes_changed(ends);
-	/* The traffic has room for NET_PEERS_MAX peers. */
+	/* The traffic has room for NET_PEERS_MAX peers.  In a hub, it already has the nodes that a planned fault names. */
 	if (!traffic_add_node(ends->network->traffic, e->name, false))
-		assert(!"there was room for it");
+		assert(ends->run->options->topology.is_hub);
 	return true;
+}
+
+void ends_keep_own_name(struct ends *ends, struct router_end *e)
+{
+	names_forget(&ends->names, e, 0);
+	if (!names_put(&ends->names, e->name, strlen(e->name), e))
+		assert(!"there was room for it");
 }
 
 static void remove_from(struct router_end **list, size_t count, const struct router_end *e)

@@ -36,7 +36,7 @@ struct ends {
 	struct network *network;
 	struct names names;             /* maps names to ends */
 	size_t nodes, here;             /* nodes and peers; the local nodes */
-	struct router_group single;     /* the local nodes in no group, which come first */
+	struct router_group single;     /* the local nodes in no group, which come first; or the nodes of a hub */
 	struct router_group *group;     /* as given */
 	struct router_end *any;         /* the group that "*" means, if all nodes are in one */
 	bool unclear;                   /* "*" could be any of several groups */
@@ -56,6 +56,8 @@ __attribute__((warn_unused_result))
 bool ends_add_peer(struct ends *, struct router_end *);
 /* The caller frees the label.  If the peer sends more lines, the caller must call names_forget before freeing it. */
 void ends_remove_peer(struct ends *, struct router_end *);
+/* Call when a peer is down, because the clients behind it may move to another host. */
+void ends_keep_own_name(struct ends *, struct router_end *);
 /* Returns false if there are too many names. */
 __attribute__((warn_unused_result))
 bool ends_add_proxy(struct ends *, struct router_proxy *);

@@ -46,7 +46,7 @@ static struct router_end *resolve_dest(struct router *r, struct router_end *from
 	if (last->group)
 		return any_serving(to);
 	if (!to && path_is_for_any_node(&r->ends, from, dest))
-		return path_any_node(&r->delivery, from);
+		return path_any_node(&r->admission, from, line, len);
 	if (to && to->up)
 		return to;
 	if (to)
@@ -87,9 +87,12 @@ static bool route_fast(struct router *r, struct router_end *from, const char *li
 {
 	const struct router_end *owner = from;
 	struct wire_text src, dest;
-	bool is_request;
+	bool is_request, is_new_dest;
 
-	if (!path_scan_names(line, len, &src, &dest) || !src.len || wire_text_is(dest, "net"))
+	if (!path_scan_names(line, len, &src, &dest) || !src.len)
+		return false;
+	is_new_dest = !last->to || !wire_text_equal(dest, last->dest);
+	if (is_new_dest && (wire_text_is(dest, "net") || path_may_be_echo(from, dest)))
 		return false;
 	if (from->role != ROUTER_NODE && !wire_text_equal(src, last->src)) {
 		owner = ends_find(&r->ends, src);
@@ -102,7 +105,7 @@ static bool route_fast(struct router *r, struct router_end *from, const char *li
 	if (!passes_fast_check(r, from, line, len, dest, last) || (owner != from && !alias_learn(&r->aliases, from, src, owner)))
 		return false;
 	from->lines++;
-	if (!last->to || !wire_text_equal(dest, last->dest)) {
+	if (is_new_dest) {
 		last->to = resolve_dest(r, from, line, len, dest, last, batch);
 		last->dest = dest;
 	}
@@ -113,6 +116,9 @@ static bool route_fast(struct router *r, struct router_end *from, const char *li
 	if (last->to && last->to->role == ROUTER_CLIENT && PATH_HAS_FIELD(line, len, dest.p + dest.len, "\"in_reply_to\"")) {
 		last->to->replies++;
 		path_note_reply(last->to, from, line, len, dest.p + dest.len);
+	} else if (last->to && last->to->role == ROUTER_CLIENT && path_is_only_for_nodes(&r->ends, last->to, line, len)) {
+		from->lines--;
+		return false;
 	}
 	is_request = last->of_client && alias_track_request(from, line, len, dest.p + dest.len);
 	if (last->to && !last->group) {

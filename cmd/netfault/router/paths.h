@@ -3,6 +3,7 @@
 #define NETFAULT_ROUTER_PATHS_H
 
 #include "cmd/netfault/kit/message.h"
+#include "cmd/netfault/router/admit.h"
 #include "cmd/netfault/router/any.h"
 #include "cmd/netfault/router/deliver.h"
 
@@ -35,13 +36,29 @@ static inline bool path_is_for_any_node(const struct ends *ends, const struct ro
 	return from->role == ROUTER_CLIENT && wire_text_is(dest, "*") && !ends->unclear;
 }
 
-/* As any_node, and counts the line as lost if no node is up. */
-static inline struct router_end *path_any_node(struct delivery *d, struct router_end *client)
+/* As any_node.  If no node is up, the line counts as lost, unless a hub replies to it. */
+static inline struct router_end *path_any_node(struct admission *a, struct router_end *client, const char *line, size_t len)
 {
-	struct router_end *to = any_node(d->ends, client);
+	struct router_end *to = any_node(a->delivery->ends, client);
 
-	d->losses->count[LOSS_DOWN] += !to;
+	if (!to && !(a->ends->run->options->topology.is_hub && admit_reject_unknown_dest(a, client, line, len, wire_text_of("*"))))
+		a->losses->count[LOSS_DOWN]++;
 	return to;
+}
+
+/* True if a node or a peer writes a line for a dest under which it receives lines. */
+static inline bool path_may_be_echo(const struct router_end *from, struct wire_text dest)
+{
+	return from->role != ROUTER_CLIENT && (wire_text_is(dest, from->name) || wire_text_is(dest, "*"));
+}
+
+/* Before a node has connected to a hub, a restricted client can use its name.  That client must not get the node's messages. */
+static inline bool path_is_only_for_nodes(const struct ends *ends, const struct router_end *to, const char *line, size_t len)
+{
+	struct wire_line parsed;
+
+	return ends->run->options->topology.is_hub && (to->access == ACCESS_CLIENTS || to->access == ACCESS_CONTROL) &&
+	       !wire_parse(&parsed, line, len) && !parsed.in_reply_to.kind && access_type(parsed.type) == ACCESS_BETWEEN;
 }
 
 /* A notice from `net` is for one node. A filter forwards it with all other lines, but no group may receive it. */

@@ -68,7 +68,7 @@ static bool deliver(struct router *r, struct traffic_link *link, struct wire_tex
 	struct router_end *to = end_of(r, link, dest), *from = ends_find(&r->ends, src);
 	bool is_delivered;
 
-	if (!to) {
+	if (!to || path_is_only_for_nodes(&r->ends, to, line, len)) {
 		const char *who = losses_unknown_dest(&r->losses, dest);
 
 		if (who)
@@ -138,7 +138,8 @@ static void before_faults(struct router *r, const struct sending *s, struct traf
 {
 	struct router_end *to = end_of(r, link, s->dest);
 
-	link->elsewhere = s->from->role == ROUTER_CLIENT || (s->from->role == ROUTER_PEER && !link->of);
+	link->elsewhere = s->from->role == ROUTER_CLIENT ||
+			  (s->from->role == ROUTER_PEER && !link->of && !r->run->options->topology.is_hub);
 	if (to && to->alias.tag)
 		to = alias_recipient(&r->aliases, to, s->dest, s->line.p, s->line.len);
 	if (to && to->role == ROUTER_CLIENT)
@@ -187,7 +188,7 @@ static void send_line(struct router *r, struct router_end *from, struct wire_tex
 	if ((r->may_hold || wire_text_is(dest, "net")) && r->hooks.intercept(r->hooks.owner, from, s.src, dest, line))
 		return;
 	if (path_is_for_any_node(&r->ends, from, dest)) {
-		to = path_any_node(&r->delivery, from);
+		to = path_any_node(&r->admission, from, line.p, line.len);
 		if (!to)
 			return;
 		s.dest = wire_text_of(to->name);
@@ -232,6 +233,24 @@ static void report_malformed(struct router *r, struct router_end *from, const ch
 	buf_release(&why);
 }
 
+/*
+ * An echo would be delivered for ever.  But a local node may return a request to itself in order to defer it, so only the echo
+ * of its init shows that it does so with every line.
+ */
+static bool is_echo(struct router *r, struct router_end *from, const char *line, size_t len, struct wire_text src, struct wire_text dest)
+{
+	struct wire_line parsed;
+
+	if (!path_may_be_echo(from, dest) || end_owns(from, src))
+		return false;
+	if (from->echoes)
+		return true;
+	from->echoes = from->role == ROUTER_PEER || (!message_parse(&parsed, line, len) && wire_text_is(parsed.type, "init"));
+	if (from->echoes)
+		run_warn(r->run, "%s " END_ECHO_ADVICE, from->label);
+	return from->echoes;
+}
+
 void router_line(struct router *r, struct router_end *from, const char *line, size_t len)
 {
 	const char *claimed = line;
@@ -251,7 +270,7 @@ void router_line(struct router *r, struct router_end *from, const char *line, si
 		losses_malformed(&r->losses, from, "src is empty");
 	else if (len > WIRE_LINE_BYTES_MAX)
 		losses_malformed(&r->losses, from, "it is longer than 16 MiB");
-	else if (from->access && !admit_line(&r->admission, from, line, len, src, dest))
+	else if (is_echo(r, from, line, len, src, dest) || (from->access && !admit_line(&r->admission, from, line, len, src, dest)))
 		return;
 	else if (from->role != ROUTER_NODE && !alias_claim(&r->aliases, from, &claimed, len, src))
 		losses_malformed(&r->losses, from, "there are too many names");

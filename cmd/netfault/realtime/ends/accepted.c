@@ -1,6 +1,7 @@
 /* accepted: see accepted.h */
 #include "cmd/netfault/realtime/ends/accepted.h"
 #include "cmd/netfault/realtime/ends/hand_over.h"
+#include "cmd/netfault/realtime/ends/hub.h"
 #include "cmd/netfault/realtime/port/backpressure.h"
 #include "cmd/netfault/realtime/port/bounds.h"
 
@@ -139,6 +140,8 @@ struct client *accepted_open(struct clients *all, struct listener *l, struct soc
 	port_open(&c->port, socket, out);
 	if (*tenant->name)
 		name_client(c, tenant);
+	if (all->run->options->topology.is_hub && l->access == ACCESS_ALL)
+		hub_admit(c);
 	return c;
 }
 

@@ -110,7 +110,9 @@ static bool has_unread_lines(const struct ports *ports)
 
 static bool can_anybody_reply(const struct clients *all)
 {
-	return all->children->up || all->peers->count || all->run->options->cluster.restart;
+	const struct ends *ends = &all->cluster->router.ends;
+
+	return all->children->up || ends->nodes > ends->here || all->run->options->cluster.restart;
 }
 
 static bool is_drained(const struct client *c)

@@ -1,5 +1,5 @@
 /*
- * client: the lifecycle that all kinds of clients share.  The kinds are in stdio_client.c and accepted.c.
+ * client: the lifecycle that all kinds of clients share.  The kinds are in stdio_client.c, accepted.c and hub.c.
  *
  *     open -> (end of input) -> draining, until its requests have replies or --drain has passed -> gone
  *
@@ -32,6 +32,7 @@ struct client {
 	struct tenant *tenant;          /* NULL: it has no client's name */
 	uint64_t peer_id;               /* of the peer that its certificate names; or 0 */
 	struct restricted *restricted;  /* or NULL */
+	struct hub_link *hub;           /* NULL unless it is, or may yet become, the node of a hub */
 	bool gone;
 	struct timer *drain;
 	uint64_t drain_ends_ms;

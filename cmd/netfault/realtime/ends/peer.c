@@ -93,17 +93,6 @@ static const char *read_tls_error(const struct port *p)
 	return tls_error(p->io.tls);
 }
 
-/* The clients behind it may have moved to another host. */
-static void keep_own_name(struct peer *p)
-{
-	struct names *names = &p->all->cluster->router.ends.names;
-	struct router_end *e = &p->port.end;
-
-	names_forget(names, e, 0);
-	if (!names_put(names, e->name, strlen(e->name), e))
-		assert(!"there was room for it");
-}
-
 static void on_lost(struct port *port, int why)
 {
 	struct peer *p = peer_of(port);
@@ -117,7 +106,7 @@ static void on_lost(struct port *port, int why)
 	port_lose_queue(&p->port, LOSS_DOWN);
 	port_close(&p->port);
 	p->port.broken = 0;
-	keep_own_name(p);
+	ends_keep_own_name(&all->cluster->router.ends, &p->port.end);
 	if (all->run->over)
 		return;
 	cluster_announce_down(all->cluster, &p->port.end);

@@ -76,7 +76,7 @@ static void release_originals(void)
 void stdio_client_open(struct clients *all)
 {
 	const struct net_options *o = all->run->options;
-	const bool has_nodes = all->children->count || all->peers->count;
+	const bool has_nodes = all->children->count || all->peers->count || o->topology.is_hub;
 	struct client *c;
 	int in, out;
 

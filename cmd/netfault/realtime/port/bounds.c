@@ -80,7 +80,7 @@ void bounds_log_closed(const struct ports *all)
 		[CLOSED_UNREAD] = "that did not read",
 		[CLOSED_SILENT] = "that were silent while others waited", [CLOSED_MANY] = "that were too many",
 		[CLOSED_MEMORY] = "that held the most memory", [CLOSED_DISPLACED] = "that made room for other clients",
-		[CLOSED_REVOKED] = "of revoked clients or removed peers",
+		[CLOSED_REVOKED] = "of revoked clients or removed peers", [CLOSED_NODE] = "of refused or replaced nodes",
 	};
 	struct buf text = { 0 };
 

@@ -103,6 +103,7 @@ void budget_update(struct port *p)
 	if (is_accepted_client(&p->end)) {
 		charge(p, BUDGET_CLIENTS, unfinished + capacity(b, &p->queue) + extra);
 	} else {
+		charge(p, BUDGET_CLIENTS, 0);   /* the node of a hub starts as a client */
 		charge(p, BUDGET_PEER_LINES, unfinished);
 		charge(p, BUDGET_BACKLOG, p->queue.len - p->account.longest);
 	}

@@ -74,7 +74,7 @@ struct port {
 /* Why netfault has closed a connection. */
 enum closing {
 	CLOSED_FOREIGN, CLOSED_SLOW, CLOSED_UNREAD, CLOSED_SILENT, CLOSED_MANY, CLOSED_MEMORY, CLOSED_DISPLACED, CLOSED_REVOKED,
-	CLOSINGS,
+	CLOSED_NODE, CLOSINGS,
 };
 
 struct ports {
@@ -111,10 +111,10 @@ void ports_touch_clients(struct ports *);
 /* Counts the lines in its queue as lost. */
 void port_lose_queue(const struct port *, enum router_loss);
 
-/* False for stdin, and for the connection of another host. */
+/* False for stdin, for the connection of another host, and for the node of a hub. */
 static inline bool is_accepted_client(const struct router_end *e)
 {
-	return e->access && e->access != ACCESS_PEERS;
+	return e->access && e->access != ACCESS_PEERS && e->role == ROUTER_CLIENT;
 }
 
 #endif

@@ -49,6 +49,12 @@ void send_buffers_attach(struct port *p)
 		resize(p, SMALL_BYTES);
 }
 
+void send_buffers_lift(struct port *p)
+{
+	if (is_managed(p))
+		resize(p, LARGE_BYTES);
+}
+
 void send_buffers_before_write(struct port *p, size_t len)
 {
 	int usual_bytes = p->all->send_buffers.slots && !p->send_buffer ? SMALL_BYTES : LARGE_BYTES;

@@ -30,6 +30,8 @@ struct send_buffers {
 void send_buffers_open(struct send_buffers *, uint64_t memory_bytes);
 /* For each port that was opened. */
 void send_buffers_attach(struct port *);
+/* Call before a client becomes the node of a hub, which keeps a large buffer. */
+void send_buffers_lift(struct port *);
 void send_buffers_before_write(struct port *, size_t len);
 /* The port's full socket has become writable. */
 void send_buffers_enlarge(struct port *);

@@ -1,0 +1,94 @@
+#!/usr/bin/env bats
+# raft-node and paxos-node at a hub.
+# bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# inputs: $NODE kv kvload lincheck netfault spacetime tests/fixtures/nodes/echo.c
+# shellcheck disable=SC2030,SC2031,SC2154 # each test has its own variables; netfault.bash sets pid and patience
+
+load compose.bash
+
+export FAULTLINE_SERVER=unix:bus
+store=${NODE:-raft-node}
+
+k() {
+	kv -t "${patience}s" "$@"
+}
+
+# attach NAME [OPTION...]: connects a node, whose pid is then in the variable NAME.
+attach() {
+	local options=${*:2}
+	back socat UNIX-CONNECT:bus,retry=600,interval=0.1 EXEC:"$store --id $1 ${options:---nodes n1\\,n2\\,n3}",nofork 2>>"$1.log"
+	printf -v "$1" %s $!
+}
+
+start_three() {
+	start --listen unix:bus "$@"
+	for id in n1 n2 n3; do attach $id; done
+	k wait caught-up
+}
+
+@test "nodes that start before the hub serve watches and locks" {
+	for id in n1 n2 n3; do attach $id; done
+	start --listen unix:bus
+	k put x 1
+	back kv watch --initial x >events
+	eventually grep -q 1 events
+	run -0 k lock job -- kv put x 2
+	eventually grep -q 2 events
+	eventually k health
+}
+
+@test "a dead leader is replaced under load and faults, and the history is linearizable" {
+	start_three --trace trace --nemesis partition,loss --every 1s --calm 2s
+	back kvload --clients 4 --think 5ms --keys 5 --time 10m --sessions --resend 200ms --history history --output speed
+	loader=$!
+	eventually test -s history
+	dead=$(eventually k health --json | jq -rs 'last.leader')
+	kill -KILL "${!dead}"
+	attach n4 --join
+	k leave "$dead"
+	k join n4
+	k net forget "$dead"
+	k put x 1
+	assert_equal "$(k --to n4 get x)" 1
+	eventually k health
+	assert_equal "$(k status | wc -l)" 3
+	kill -INT "$loader"
+	wait "$loader" || true
+	run -0 lincheck history
+	kill -TERM "$pid"
+	end
+	run -0 spacetime --text trace
+	assert_output --partial n4
+}
+
+@test "a silent single node is found, through a FIFO, and exits with the hub" {
+	start --listen unix:bus
+	eventually test -S bus
+	mkfifo input
+	group "$store --id n1 --nodes n1 <input | socat - UNIX-CONNECT:bus >input"
+	k put x "$(head -c 100000 /dev/zero | tr '\0' v)"
+	assert_equal "$(k get x | wc -c)" 100001
+	kill -TERM "$pid"
+	end
+	reap "${groups[0]}"
+}
+
+@test "a second node under one name logs why it is refused, and the first keeps serving" {
+	start_three
+	k put x 1
+	first=$n1
+	attach n1 --nodes 'n1\,n2\,n3' --data other
+	reap "$n1"
+	grep 'already connected' n1.log
+	refute gone "$first"
+	assert_equal "$(k --to n1 get x)" 1
+}
+
+@test "a node behind a terminal applies a request once" {
+	start --listen unix:bus
+	for id in n2 n3; do attach $id; done
+	back socat UNIX-CONNECT:bus,retry=600,interval=0.1 EXEC:"$store --id n1 --nodes n1\\,n2\\,n3",pty 2>n1.log
+	eventually grep -q 'echoes its input' err
+	assert_equal "$(k --to n2 add x 1)" 1
+	assert_equal "$(k --to n2 get x)" 1
+}
