@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # raft-node and paxos-node at a hub.
 # bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
-# inputs: $NODE kv kvload lincheck netfault spacetime tests/fixtures/nodes/echo.c
+# inputs: $NODE kv kvload lincheck netfault spacetime tests/fixtures/nodes/echo.c tests/fixtures/kill/clock.c
 # shellcheck disable=SC2030,SC2031,SC2154 # each test has its own variables; netfault.bash sets pid and patience
 
 load compose.bash
@@ -91,4 +91,18 @@ start_three() {
 	eventually grep -q 'echoes its input' err
 	assert_equal "$(k --to n2 add x 1)" 1
 	assert_equal "$(k --to n2 get x)" 1
+}
+
+@test "a leader whose followers have disconnected exits on SIGTERM without waiting for a timer" {
+	"${CC:-cc}" -shared -fPIC -D_GNU_SOURCE -o clock.so "$BATS_TEST_DIRNAME/../fixtures/kill/clock.c"
+	store="env LD_PRELOAD=$PWD/clock.so ASAN_OPTIONS=verify_asan_link_order=0 FAULTLINE_CLOCK_STOP=stop $store"
+	start_three
+	k put x 1
+	touch stop
+	leader=$(k status | jq -r 'select(.role == "leader").id')
+	for id in n1 n2 n3; do
+		[ $id = "$leader" ] || { kill -KILL "${!id}" && eventually grep "'$id' has disconnected" err; }
+	done
+	kill -TERM "${!leader}"
+	reap "${!leader}"
 }

@@ -127,6 +127,8 @@ static inline uint64_t consensus_confirm_leadership(struct consensus *consensus)
 	return consensus_step(consensus, &(struct event){ .kind = EVENT_READ })->number;
 }
 
+/* True if the network has reported that every other voter is down. */
+bool consensus_has_lost_all_voters(const struct consensus *);
 /* Starts to transfer the leadership to the named node, or for "" to the best one.  Returns false if that is refused. */
 static inline bool consensus_transfer(struct consensus *consensus, const char *name)
 {

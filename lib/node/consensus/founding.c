@@ -7,13 +7,6 @@ enum { OUTSIDER_SILENT_TIMEOUTS = 4 };
 
 /* --- Sets of names --- */
 
-static void remove_name(struct members *set, struct wire_text name)
-{
-	for (uint32_t i = set->count; i-- > 0;)
-		if (wire_text_is(name, set->member[i].name))
-			set->member[i] = set->member[--set->count];
-}
-
 static void parse_names(struct members *set, const struct wire_value *array)
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
@@ -229,7 +222,7 @@ bool founding_admits_greeting(struct consensus *c, const struct wire_line *line)
 	bool sender_is_founding = node_sender(line) == IDENTITY_FOUNDING;
 
 	if (sender_is_founding)
-		remove_name(&c->founding.announced, line->src);
+		members_remove(&c->founding.announced, line->src);
 	/* With the replies to its hellos, an outsider could become a voter of the member list that it was started with. */
 	if (wire_text_is(line->type, "hello_ok"))
 		return !consensus_is_outsider(c);

@@ -8,6 +8,7 @@ const struct outcome *consensus_receive(struct consensus *c, const struct wire_l
 	uint64_t vote_records = c->timers.vote_records;
 	const struct outcome *outcome = consensus_step(c, &(struct event){ .kind = EVENT_MESSAGE, .line = line });
 
+	members_remove(&c->reported_down, line->src);
 	if (c->timers.vote_records != vote_records)
 		timers_note_candidate(c, line->src);
 	return outcome;
@@ -47,8 +48,20 @@ static void receive_peer_down(struct consensus *c, const struct wire_line *line)
 	wire_body(WIRE_NAMES("node"), line->body, &field);
 	if (!wire_string(&field, name, WIRE_NAME_BYTES_MAX))
 		return;
+	members_add(&c->reported_down, wire_text_of(name));
 	outbox_peer_down(c->outbox, name);
 	consensus_step(c, &(struct event){ .kind = EVENT_PEER_DOWN, .name = name });
+}
+
+bool consensus_has_lost_all_voters(const struct consensus *c)
+{
+	struct members all;
+
+	consensus_members(c, &all);
+	for (const struct member *m = all.member; m < all.member + all.count; m++)
+		if (m->voter && !env_is_self(c->env, m->name) && !members_find(&c->reported_down, m->name))
+			return false;
+	return true;
 }
 
 bool consensus_receive_notice(struct consensus *c, const struct wire_line *line)

@@ -30,6 +30,7 @@ struct consensus {
 	struct { uint64_t term; char proposer[WIRE_NAME_BYTES_MAX + 1]; bool has_leader; } lane;
 
 	struct founding founding;
+	struct members reported_down;   /* the peers that have sent no message since their peer_down */
 	struct identity identity;
 	struct upgrade upgrade;
 	struct versions versions;

@@ -121,3 +121,10 @@ uint32_t members_add(struct members *all, struct wire_text name)
 	memcpy(all->member[all->count].name, name.p, name.len);
 	return all->count++;
 }
+
+void members_remove(struct members *set, struct wire_text name)
+{
+	for (uint32_t i = set->count; i-- > 0;)
+		if (wire_text_is(name, set->member[i].name))
+			set->member[i] = set->member[--set->count];
+}

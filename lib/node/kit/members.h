@@ -28,6 +28,8 @@ const struct member *members_find(const struct members *, const char *name);
 
 /* Adds a voter, unless a member has this name.  Returns its position, or MEMBERS_MAX if it does not fit. */
 uint32_t members_add(struct members *, struct wire_text name);
+/* May change the order of the others. */
+void members_remove(struct members *, struct wire_text name);
 
 /* The first appends `"voters":[...],"learners":[...]`; the second `,"incarnations":{...}` if any member has one. */
 void members_write(struct buf *, const struct members *);
