@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
-# The scripts of man/guide/pipes.md, as the guide prints them, under load and with each node killed.
+# The clusters without a router of faultline-examples(7), under load and with each node killed.
 # bats file_tags=tool:faultline,tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized,second-long
 # inputs: $NODE hashring kv kvload lincheck netfault cmd/faultline/examples/pipes-fifo cmd/faultline/examples/pipes-shards
-# inputs: cmd/faultline/examples/pipes-socat man/guide/pipes.md tests/fixtures/kill/slow-unblock.c
+# inputs: cmd/faultline/examples/pipes-socat man/man7/faultline-examples.7 tests/fixtures/kill/slow-unblock.c
 # shellcheck disable=SC2030,SC2031,SC2154 # each test has its own variables; `run` sets stderr, and eventually.bash patience
 
 bats_require_minimum_version 1.5.0
@@ -15,9 +15,7 @@ setup() {
 	PATH=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd):$PATH
 	export NODE=${NODE:-raft-node}
 	cd "$BATS_TEST_TMPDIR" || return
-	awk '/^```/ { file = "" } first { file = substr($2, 1, length($2) - 1); print first >file; first = "" }
-		file { print >file } /^#!/ { first = $0 }' "$top/man/guide/pipes.md"
-	chmod +x pipes-*
+	cp "$top"/cmd/faultline/examples/pipes-{fifo,socat,shards} .
 	pids=()
 	timing=(--election-timeout 500ms-1s)
 }
@@ -64,12 +62,6 @@ assert_linearizable() {
 	wait "$loader" || true
 	run -0 lincheck history
 	assert_output --regexp '^linearizable: '
-}
-
-@test "the guide shows the installed scripts" {
-	for script in pipes-{fifo,socat,shards}; do
-		diff "$script" "$top/cmd/faultline/examples/$script"
-	done
 }
 
 @test "the FIFO cluster serves while each node is down, and its history is linearizable" {
@@ -184,11 +176,11 @@ assert_linearizable() {
 	diff <(k list --json | sort) <(sort expected/c)
 }
 
-@test "the guide's function k and pipes-shards append to a file" {
+@test "the page's function k and pipes-shards append to a file" {
 	echo first >out
 	start ./pipes-fifo cluster "${timing[@]}"
 	eventually test -p cluster/replies
-	eval "$(sed -n 's/^\$ \(k() \)/\1/p' "$top/man/guide/pipes.md")"
+	eval "$(sed -n '/^k() /,/cat)$/{s/\\-/-/g;s/\\e/\\/;p}' "$top/man/man7/faultline-examples.7")"
 	k add sum 5 >>out
 	run -1 k get missing
 	./pipes-shards 'no keys' "${timing[@]}" </dev/null >>out 3>&-

@@ -7,7 +7,7 @@
 #
 # REDRAW is a regular expression that selects the guides by name, such as 'consensus|store'.
 # bats file_tags=tool:project,tier:rest,unsanitized
-# inputs: faultline hashring kv lincheck netfault paxos-node raft-node simtime spacetime build/share/faultline/examples/pipes-*
+# inputs: faultline hashring kv lincheck netfault paxos-node raft-node simtime spacetime
 # inputs: man/guide tests/tools/man-examples lib/core/raft/rules lib/core/paxos/rules lib/core/paxos/registers
 
 bats_require_minimum_version 1.5.0

@@ -105,7 +105,7 @@ handwritten_messages() {
 		{ gsub(/\\\(dq|\\e?"/, "\"") }
 		/^(\.Ed|```)/ { example = 0 }
 		/^\$ / { example = 1 }
-		$0 ~ message && (!example || heredoc || /^[$> ]/) { print FILENAME ":" FNR ": " $0 }
+		$0 ~ message && !/"dest":"net"/ && (!example || heredoc || /^[$> ]/) { print FILENAME ":" FNR ": " $0 }
 		/^\$ .*<<.?EOF/ { heredoc = 1 }
 		/^(> )?EOF$/ { heredoc = 0 }' "$@"
 }

@@ -63,7 +63,7 @@ faultline_help() {
 
 	  faultline hosts-damage etcd | nats-server | raft-node | paxos-node
 
-	Clusters made of standard tools (see the guide pipes.md):
+	Clusters made of standard tools (see faultline-examples(7)):
 
 	  faultline pipes-fifo | pipes-socat | pipes-shards
 
