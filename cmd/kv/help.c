@@ -60,11 +60,9 @@ static const struct {
 	{ "health", .examples = "kv health\nkv health --json | jq -r .leader" },
 	{ "status", .examples = "kv status\nkv status --to n1 --json" },
 	{ "wait", .examples = "kv wait leader\nkv wait caught-up n2" },
-	{ "join", "kill %netfault; wait\nnetfault -n 5 --members n1,n2,n3 \\\n" START_ARGUMENTS("raft-node") "\n"
-	  "kv join n4\nkv join n5\nkv status",
-	  "The node must be running.  To grow a cluster, stop its netfault.  Start it again in the same directory, with the "
-	  "same node command, the new count after -n, and the current members after --members.  Then add the new nodes, one "
-	  "at a time.  For a single node, use --members n1.  This example grows three nodes to five:" },
+	{ "join", "kv net start n4\nkv join n4\nkv status",
+	  "The node must be running.  Under netfault -n, 'kv net start' starts it.  At later starts, give netfault the current "
+	  "members, as in -n n1,n2,n4.  At a hub, connect a node that has --id and --join; see the guide pipes.md." },
 	{ "leave", .examples = "kv leave n3" },
 	{ "transfer", .examples = "kv transfer n2" },
 	{ "snapshot", .examples = "kv snapshot --to n1" },
@@ -114,7 +112,8 @@ static void refuse_bare_fault(const char *kv, char **words)
 	struct buf line = { 0 };
 	size_t count = 0;
 
-	if (!fault || strcasecmp(fault->name, words[0]) != 0)
+	/* A bare `kv start` more likely means the whole cluster. */
+	if (!fault || strcasecmp(fault->name, words[0]) != 0 || (!words[1] && !strcmp(fault->name, "start")))
 		return;
 	if (!words[1] && *fault->operands && *fault->operands != '[')
 		die_usage("'%s' is a command of 'kv net': %s net %s %s", words[0], kv, fault->name, fault->operands);

@@ -47,14 +47,15 @@ enum option {
 static const char *const disks[] = { "posix", "ext4", NULL };
 
 static const struct opt options[] = {
-	{ 'n', "node", "NODE", .help = "start COUNT nodes n1, n2, ... that run COMMAND, or one node as NAME=COMMAND",
+	{ 'n', "node", "NODE", .help = "run COMMAND as COUNT nodes n1, n2, ... or as the nodes NAME,NAME,...; or start one node as "
+	  "NAME=COMMAND",
 	  .heading = "Nodes and addresses" },
 	{ OPT_PEER, "peer", "PEER", .help = "add a remote node as NAME=ADDR; ADDR is unix:PATH, tcp:HOST:PORT or tls:HOST:PORT" },
 	{ OPT_GROUP, "group", "GROUP", .help = "start nodes NAME.1, NAME.2, ... as NAME=COUNT, or add a remote group "
 	  "as NAME=ADDR[,ADDR...]" },
 	{ OPT_TCP, "tcp", "PROXY", .help = "proxy TCP connections to a server, as PORT=HOST:PORT" },
 	{ OPT_PROXIES, "proxies", NULL, .help = "start without proxies, for 'kv net proxy' to add them" },
-	{ OPT_LISTEN, "listen", "ADDR", .help = "accept clients and peers on ADDR, or without -n also nodes" },
+	{ OPT_LISTEN, "listen", "ADDR", .help = "accept clients, peers and, without -n, nodes on ADDR" },
 	{ OPT_LISTEN_CONTROL, "listen-control", "ADDR", .help = "accept only admin and fault requests on ADDR" },
 	{ OPT_LISTEN_CLIENTS, "listen-clients", "ADDR", .help = "accept only data requests on ADDR" },
 	{ OPT_LISTEN_PEERS, "listen-peers", "ADDR", .help = "accept only peers on ADDR" },

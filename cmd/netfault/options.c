@@ -8,6 +8,7 @@
 #include "cmd/netfault/maelstrom/service/service.h"
 #include "cmd/netfault/realtime/ends/peer.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -119,7 +120,18 @@ static void add_group(struct net_setup *s, const struct opt_state *o, char *name
 	s->group[s->options.topology.groups++] = (struct net_group){ .name = name, .count = count };
 }
 
-/* COUNT or NAME=COMMAND. */
+/* A single word must start with a letter, so that a mistyped count is not a name. */
+static void add_named_nodes(struct net_setup *s, const struct opt_state *o)
+{
+	char *rest = opt_list_trim(o->argument);
+
+	if (!strchr(rest, ',') && !isalpha((unsigned char)*rest))
+		die_usage("%s '%s': must be a count, NAME,NAME,... or NAME=COMMAND", o->given, o->argument);
+	for (const char *name; (name = strsep(&rest, ","));)
+		add_node(s, o, new_name(s, o, name, strlen(name)), NULL);
+}
+
+/* COUNT, NAME,NAME,... or NAME=COMMAND. */
 void net_setup_nodes(struct net_setup *s, const struct opt_state *o)
 {
 	char *name, number[32];
@@ -133,7 +145,11 @@ void net_setup_nodes(struct net_setup *s, const struct opt_state *o)
 		}
 		return;
 	}
-	command = split(s, o, "a count or NAME=COMMAND", "command", &name);
+	if (!strchr(o->argument, '=')) {
+		add_named_nodes(s, o);
+		return;
+	}
+	command = split(s, o, "NAME=COMMAND", "command", &name);
 	/* One that has the name of a service is asked for that, and knows nothing of the others. */
 	if (s->options.cluster.maelstrom && is_service(name))
 		add_group(s, o, name, "1", command);

@@ -65,7 +65,7 @@ examples_work() {
 }
 
 @test "kv net names the fault for another tool's word, without a server" {
-	for pair in stop:crash start:restart split:partition freeze:pause unpause:resume reconnect:heal CRASH:crash ls:faults; do
+	for pair in stop:crash reboot:restart split:partition freeze:pause unpause:resume reconnect:heal CRASH:crash ls:faults; do
 		run -2 kv net "${pair%:*}" n1
 		assert_line --index 0 --partial "did you mean '${pair#*:}'?"
 	done

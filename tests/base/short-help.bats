@@ -90,11 +90,13 @@ help_of() {
 	assert_line '5 seeds, none fails'
 }
 
-# grow_to_five NODE-PROGRAM: follows `kv help join`, and checks the members and the key.
+# grow_to_five: follows `kv help join`, and checks the members and the key.
 grow_to_five() {
-	kv help join | sed "s/raft-node/$1/" >page
-	paste_examples cat page
-	assert_regex "$statuses" '^0 0 0 0 '
+	for id in n4 n5; do
+		kv help join | sed "s/n4/$id/" >page
+		paste_examples cat page
+		assert_equal "$statuses" '0 0 0'
+	done
 	kv wait caught-up
 	assert_equal "$(kv status | jq -c .voters | sort -u)" '["n1","n2","n3","n4","n5"]'
 	assert_equal "$(kv -t "${patience}s" --to n5 get greeting)" hello
@@ -106,7 +108,8 @@ grow_to_five() {
 	assert_equal "$(<out.2)" hello
 	crashed=$(kv net nodes | sed -n 's/\tdown//p')
 	grep "leader elected: '$crashed'" net.log
-	grow_to_five raft-node
+	kv net restart "$crashed"
+	grow_to_five
 }
 
 node_examples_work() {
@@ -114,7 +117,7 @@ node_examples_work() {
 	assert_equal "$statuses" '0 0 0'
 	assert_equal "$(<out.2)" hello
 	assert_equal "$(jq -r .body.type out.3)" status_ok
-	grow_to_five "$1"
+	grow_to_five
 }
 
 @test "the examples of raft-node start a cluster that can grow to five" {
@@ -125,17 +128,17 @@ node_examples_work() {
 	node_examples_work paxos-node
 }
 
-@test "kv help join grows a single node to three, and those to seven" {
+@test "kv help join grows a single node to seven" {
 	export FAULTLINE_SERVER=unix:net
 	for node in raft-node paxos-node; do
 		mkdir "$BATS_TEST_TMPDIR/$node"
 		cd "$BATS_TEST_TMPDIR/$node"
 		start_cluster -n 1 -- "$node" --data '{id}'
 		kv -t "${patience}s" put greeting hello
-		for edit in 's/-n 5/-n 3/; s/n1,n2,n3/n1/; s/n4/n2/; s/n5/n3/' 's/-n 5/-n 7/; s/kv status/kv join n6 \&\& kv join n7/'; do
-			kv help join | sed "s/raft-node/$node/; $edit" >page
+		for id in n{2..7}; do
+			kv help join | sed "s/n4/$id/" >page
 			paste_examples cat page
-			assert_regex "$statuses" '^0 0 0 0 '
+			assert_equal "$statuses" '0 0 0'
 			assert_equal "$(kv -t "${patience}s" get greeting)" hello
 		done
 		kv wait caught-up

@@ -36,6 +36,24 @@ carry() {
 	assert_equal "$(cat err)" "netfault: node 'n1' was killed by signal 9"
 }
 
+@test "a node that echoes its input is reported, and gets a request once" {
+	start -n n1='exec tee seen'
+	tell "$(message c1 n1 add)"
+	tell "$(message n1 n1 marker)"
+	eventually have 4 seen
+	end
+	assert_equal "$(grep -c '"add"' seen)" 1
+	assert_equal "$(grep -c "node 'n1' echoes its input" err)" 1
+}
+
+@test "a node can return a client's request to itself" {
+	start -n n1="read -r _; read -r request; echo \"\$request\"; $keeper"
+	tell "$(message c1 n1 add)"
+	eventually grep '"add"' seen-n1
+	end
+	assert_equal "$(<err)" ''
+}
+
 @test "--no-hints: nobody is told that a node is down" {
 	start --no-hints -n n1="echo \$\$ >pid-n1; $keeper" -n n2="$keeper" -n n3="$keeper"
 	for id in n1 n2 n3; do eventually test -s "seen-$id"; done
@@ -366,10 +384,10 @@ each_is_a_usage_error() {
 
 @test "usage errors name what is wrong" {
 	each_is_a_usage_error <<-'END'
-		--listen needs nodes: give -n COUNT or -n NAME=COMMAND : --listen unix:x
+		--listen-clients needs nodes: give -n COUNT or -n NAME=COMMAND, or --listen ADDR for a hub : --listen-clients unix:x
 		the nodes have no command : -n 3
 		a COMMAND is for -n COUNT : -n a=b -- cat
-		-n 'x': must be a count or NAME=COMMAND : -n x -- cat
+		-n '3x': must be a count, NAME,NAME,... or NAME=COMMAND : -n 3x -- cat
 		-n '': must be a whole number : -n '' -- cat
 		-n '0': must be a whole number from 1 to 1024 : -n 0 -- cat
 		--node '1025': must be a whole number : --node 1025 -- cat

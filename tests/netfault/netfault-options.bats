@@ -147,7 +147,9 @@ each_is_a_usage_error() {
 
 @test "without nodes, what needs them is refused" {
 	each_is_a_usage_error <<-'END'
-		--listen needs nodes : --listen unix:x
+		--listen-control needs nodes : --listen-control unix:x
+		--members needs nodes : --listen unix:x --members n1
+		--workload needs nodes : --listen unix:x --workload echo
 		--members needs nodes : --members n1
 		--no-hints needs nodes : --no-hints
 		--restart needs nodes : --restart

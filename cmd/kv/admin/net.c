@@ -150,8 +150,8 @@ static void proxy(struct command *c)
 	data_print_member(c, call_at_most_once(c, &r), "listen");
 }
 
-/* forget and unproxy.  Only forget can be repeated without an error. */
-static void remove_node(struct command *c)
+/* start, forget and unproxy.  Only forget can be repeated without an error. */
+static void add_or_remove(struct command *c)
 {
 	struct request r = { .type = c->operand[0] };
 	const char *why;
@@ -261,11 +261,12 @@ static const struct {
 	    .heading = "Other commands" }, list },
 	{ { "links", "", .help = "list the faults, except those of netfault --link" }, list },
 	{ { "nodes", "", .help = "list the nodes, and mark those that are down", .elsewhere = "ps members" }, nodes },
+	{ { "start", "NODE", .help = "start one more node, for 'kv join'" }, add_or_remove },
 	{ { "peer", "NODE=ADDR", .help = "set the address of a remote node" }, peer },
 	{ { "group", "NAME=ADDR,...", .help = "set the addresses of a remote group" }, peer },
-	{ { "forget", "NODE", .help = "remove the address of a node or group" }, remove_node },
+	{ { "forget", "NODE", .help = "remove the address of a node or group, or a hub's dead node" }, add_or_remove },
 	{ { "proxy", "NAME=LISTEN=SERVER", .help = "add a TCP proxy" }, proxy },
-	{ { "unproxy", "NODE", .help = "remove a TCP proxy" }, remove_node },
+	{ { "unproxy", "NODE", .help = "remove a TCP proxy" }, add_or_remove },
 	{ { "proxies", "", .help = "list the TCP proxies" }, list },
 	{ { "rights", "", .help = "reload netfault's rights and certificates", .elsewhere = "reload" }, reload_rights },
 };

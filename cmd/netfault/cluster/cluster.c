@@ -170,6 +170,23 @@ void cluster_announce_down(struct cluster *c, const struct router_end *gone)
 	}
 }
 
+struct router_end *cluster_announce_to_last(struct cluster *c, const struct router_group *g)
+{
+	struct router_end *last = NULL;
+	size_t up = 0;
+
+	for (size_t i = 0; i < g->count; i++) {
+		up += g->node[i]->up;
+		last = g->node[i]->up ? g->node[i] : last;
+	}
+	if (up != 1 || c->run->options->cluster.no_hints || members_get(&c->members, last)->command != COMMAND_STORE)
+		return NULL;
+	for (size_t i = 0; i < g->count; i++)
+		if (g->node[i] != last)
+			send_peer_down(c, last, g->node[i]->name);
+	return last;
+}
+
 /* --- Turns --- */
 
 uint64_t cluster_deadline(const struct cluster *c)

@@ -43,6 +43,11 @@ void cluster_node_exited(struct cluster *, struct member *, int status, bool req
 void cluster_trace_peer(struct cluster *, const char *name);
 /* Sends peer_down {node} to the local nodes of the end's group.  If the end is local, or in a hub, the peers get it too. */
 void cluster_announce_down(struct cluster *, const struct router_end *);
+/*
+ * Call instead during the shutdown.  If one local node of the group is left, it gets peer_down for all others, so that it does not
+ * wait to transfer its leadership.  Returns that node, or NULL.
+ */
+struct router_end *cluster_announce_to_last(struct cluster *, const struct router_group *);
 
 /* Returns the time of the next cluster_turn, or FAULT_NEVER. */
 uint64_t cluster_deadline(const struct cluster *);

@@ -10,6 +10,8 @@ struct engine {
 	 * Returns NULL, or the reason for a refusal.
 	 */
 	const char *(*set_peer)(void *owner, const struct net_peer *);
+	/* Adds a node with the common command, and starts it.  The name is free.  Returns 0, or the errno of the start. */
+	int (*start_node)(void *owner, char *name);
 	/* Adds a proxy or, without `server`, removes it.  Returns NULL, or the reason for a refusal and its code. */
 	const char *(*set_proxy)(void *owner, const struct net_tcp *, enum wire_code *);
 	/* Reads the files of --rights and --certificate again.  Returns NULL, or the reason for a refusal. */

@@ -8,7 +8,7 @@ void members_open(struct members *all, struct router *router)
 	const struct net_topology *topology = &router->run->options->topology;
 
 	*all = (struct members){ .run = router->run, .router = router };
-	all->member = must_calloc(topology->nodes + topology->clients, sizeof(*all->member));
+	all->member = must_calloc(net_nodes_max(router->run->options) + topology->clients, sizeof(*all->member));
 }
 
 void members_close(struct members *all)

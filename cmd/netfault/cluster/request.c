@@ -6,6 +6,7 @@
 #include "cmd/netfault/kit/message.h"
 
 #include <assert.h>
+#include <errno.h>
 
 struct deferred_reply {
 	struct buf src, msg_id;         /* msg_id is empty if no reply is wanted */
@@ -214,7 +215,7 @@ static void order(struct requests *r, const struct wire_line *line)
 	fault_order_release(&o);
 }
 
-/* --- Adding and removing peers and proxies --- */
+/* --- Adding and removing nodes, peers and proxies --- */
 
 enum { NODE, LISTEN, SERVER, ADDRESS, GROUP, FIELDS };
 
@@ -266,6 +267,45 @@ static const char *read_peer(struct requests *r, const struct wire_line *line, c
 	is.address = text;
 	why = is.group ? address_list_wrong(text) : address_parse_tls(&address, text, &why) ? why : NULL;
 	return why ? why : set_peer(r, &is, code);
+}
+
+/* Returns why this run can start no node, or NULL. */
+static const char *obstacle_to_growth(const struct net_options *o)
+{
+	if (o->topology.is_hub)
+		return "a hub starts no nodes: connect one that has --id and --join";
+	if (o->lockstep)
+		return "in virtual time the network stays as it began";
+	if (!o->topology.argv)
+		return "this netfault has no common command for its nodes, as in -n COUNT -- COMMAND";
+	return net_can_grow(o) ? NULL : "no node can be added beside --tcp or the nodes of --group";
+}
+
+/* The name replaces {id} in the command, where it must become neither an option nor another directory. */
+static const char *start_node(struct requests *r, const struct wire_value *value, enum wire_code *code)
+{
+	const char *why = obstacle_to_growth(r->run->options);
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	const struct router_end *owner;
+	int error;
+
+	if (why)
+		return why;
+	*code = WIRE_MALFORMED;
+	if (!wire_string(&value[NODE], name, WIRE_NAME_BYTES_MAX))
+		return "node has to be a name";
+	why = *name == '.' || *name == '-' ? "the name of a new node cannot start with . or -" : wire_name_wrong(name);
+	if (why)
+		return why;
+	*code = WIRE_PRECONDITION;
+	owner = ends_find(r->ends, wire_text_of(name));
+	if (owner && end_owns(owner, wire_text_of(name)))
+		return owner->role == ROUTER_NODE ? "that node exists: to start it again, use restart" : "that name is in use";
+	if (r->ends->here == NET_NODES_MAX || r->ends->names.owned >= NAMES_MAX)
+		return "there are too many nodes or names";
+	*code = WIRE_ABORT;
+	error = r->run->over ? ECANCELED : r->engine->start_node(r->engine->owner, name);
+	return error ? strerror(error) : NULL;
 }
 
 /* A malformed line may be part of another protocol, in which a stranger can place a request. */
@@ -321,6 +361,8 @@ void request_handle(struct requests *r, struct router_end *from, struct wire_tex
 	wire_line_body(WIRE_NAMES("node", "listen", "server", "address", "group"), &line, value);
 	if (is_either(line.type, "peer", "forget"))
 		why = read_peer(r, &line, value, &code);
+	else if (wire_text_is(line.type, "start"))
+		why = start_node(r, value, &code);
 	else if (is_either(line.type, "proxy", "unproxy"))
 		why = read_proxy(r, from, &line, value, &code);
 	else if (wire_text_is(line.type, "rights"))

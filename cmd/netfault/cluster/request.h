@@ -8,6 +8,7 @@
  *     proxy {node, listen, server} -> proxy_ok        adds a TCP proxy; unproxy {node} removes it; proxies lists them
  *     peer {node, address} -> peer_ok                 adds a remote node at that address
  *     forget {node} -> forget_ok                      removes a remote node, and frees its name
+ *     start {node} -> start_ok                        starts one more node, which is not an initial member
  *     crash {node} -> crash_ok                        SIGKILL; the reply follows when the node is down
  *     restart {node} -> restart_ok                    starts a new process, after killing a running one
  *     partition, heal, pause, ... -> partition_ok {id}  other faults (lib/format/plan); a lasting one has an id

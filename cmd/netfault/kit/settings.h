@@ -186,6 +186,17 @@ static inline bool net_is_for_proxies(const struct net_options *o)
 	return o->topology.proxies && !o->topology.nodes && !o->topology.peers && !o->topology.services;
 }
 
+/* True if a client can start further nodes.  They follow the others, so nothing local may come after those. */
+static inline bool net_can_grow(const struct net_options *o)
+{
+	return o->topology.argv && !o->lockstep && !o->topology.groups && !o->topology.proxies;
+}
+
+static inline size_t net_nodes_max(const struct net_options *o)
+{
+	return net_can_grow(o) ? NET_NODES_MAX : o->topology.nodes;
+}
+
 /* Returns a node or a client process.  The nodes come first. */
 static inline const struct net_node *net_process(const struct net_options *o, size_t i)
 {

@@ -20,7 +20,7 @@ static void name_groups(struct network *r, struct fault_options *f)
 	for (size_t i = 0; i < o->topology.peers; i++)
 		some |= o->topology.peer[i].group;
 	f->group = some ? r->group : NULL;
-	for (size_t i = 0; i < NET_TCPS_MAX; i++)
+	for (size_t i = 0; o->topology.proxies && i < NET_TCPS_MAX; i++)
 		r->group[o->topology.nodes + i] = o->topology.groups + 1 + i;
 	for (size_t i = o->topology.groups; i--;)
 		for (size_t left = o->topology.group[i].count; left--;)
@@ -48,7 +48,7 @@ static void name_nodes(struct network *r, struct fault_options *f)
 		if (o->topology.services >> i & 1)
 			r->clients[f->clients_known_count++] = service_name[i];
 	if (!o->lockstep)
-		f->nodes_max = o->topology.nodes + (o->topology.proxies ? NET_TCPS_MAX + 1 : 0) + NET_PEERS_MAX;
+		f->nodes_max = net_nodes_max(o) + (o->topology.proxies ? NET_TCPS_MAX + 1 : 0) + NET_PEERS_MAX;
 }
 
 static bool known(const struct fault_options *f, const char *name)

@@ -127,9 +127,9 @@ static void nodes_changed(struct traffic *t)
 	}
 }
 
-bool traffic_add_node(struct traffic *t, const char *name, bool server)
+bool traffic_add_node(struct traffic *t, const char *name, int (*add)(struct fault_net *, const char *))
 {
-	bool added = (server ? fault_net_add_server : fault_net_add)(t->net, name) >= 0;
+	bool added = add(t->net, name) >= 0;
 
 	nodes_changed(t);
 	return added;

@@ -85,9 +85,9 @@ struct traffic *traffic_new(const struct traffic_options *, size_t *bad, const c
 /* Traces what is under way as dropped, "asleep", and frees the traffic. */
 void traffic_close(struct traffic *, uint64_t now_ns);
 
-/* As fault_net_add, with false for -1, and fault_net_remove. */
+/* As `add`, which is fault_net_add or one of its variants, with false for -1; and as fault_net_remove. */
 __attribute__((warn_unused_result))
-bool traffic_add_node(struct traffic *, const char *name, bool server);
+bool traffic_add_node(struct traffic *, const char *name, int (*add)(struct fault_net *, const char *));
 void traffic_remove_node(struct traffic *, const char *name);
 
 /* Finds or creates a link. The names are copied. */

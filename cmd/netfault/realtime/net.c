@@ -50,6 +50,13 @@ static const char *set_peer(void *net, const struct net_peer *peer)
 	return why;
 }
 
+static int start_node(void *net, char *name)
+{
+	struct net *n = net;
+
+	return children_add(&n->children, name);
+}
+
 static const char *set_proxy(void *net, const struct net_tcp *proxy, enum wire_code *code)
 {
 	struct net *n = net;
@@ -179,7 +186,7 @@ static void open_net(struct net *n, const struct net_options *options)
 {
 	const struct engine engine = {
 		.set_peer = set_peer, .set_proxy = set_proxy, .reload_rights = reload_rights, .faults_applied = on_faults_applied,
-		.owner = n,
+		.start_node = start_node, .owner = n,
 	};
 	struct handshake *handshake = &n->cluster.handshake;
 

@@ -126,6 +126,19 @@ static void list_members(struct ends *ends, struct router_group *g)
 	buf_putc(&g->members, ']');
 }
 
+/* The node has just been appended, and moves before the peers. */
+static void place_late_node(struct ends *ends, struct router_end *e)
+{
+	memmove(ends->node + ends->here + 1, ends->node + ends->here, (ends->nodes - 1 - ends->here) * sizeof(struct router_end *));
+	e->index = ends->here++;
+	ends->node[e->index] = e;
+	e->outside = true;
+	ends->single.count++;
+	nodes_changed(ends);
+	if (!traffic_add_node(ends->network->traffic, e->name, fault_net_add_local))
+		assert(!"there was room for it");
+}
+
 void ends_add(struct ends *ends, struct router_end *e)
 {
 	const struct net_options *o = ends->run->options;
@@ -133,6 +146,10 @@ void ends_add(struct ends *ends, struct router_end *e)
 	e->outside = !net_is_member(o, e->name);
 	if (!add(ends, e))
 		die(EXIT_USAGE, "'%s' cannot be the name of a node", e->name);
+	if (e->role == ROUTER_NODE && ends->here >= o->topology.nodes) {
+		place_late_node(ends, e);
+		return;
+	}
 	if (e->role == ROUTER_NODE) {
 		e->index = ends->here++;
 		assert(ends->node[e->index] == e);
@@ -151,7 +168,7 @@ bool ends_add_peer(struct ends *ends, struct router_end *e)
 		return false;
 	nodes_changed(ends);
 	/* The traffic has room for NET_PEERS_MAX peers.  In a hub, it already has the nodes that a planned fault names. */
-	if (!traffic_add_node(ends->network->traffic, e->name, false))
+	if (!traffic_add_node(ends->network->traffic, e->name, fault_net_add))
 		assert(ends->run->options->topology.is_hub);
 	return true;
 }

@@ -49,7 +49,10 @@ struct ends {
 void ends_open(struct ends *, struct run *, struct network *);
 void ends_close(struct ends *);
 
-/* Adds a node or a peer of the options, which has `ops`, `role` and `name`.  Exits if the name is unusable. */
+/*
+ * Adds a node or a peer of the options, which has `ops`, `role` and `name`.  Exits if the name is unusable.  A further node, where
+ * net_can_grow allows it, is not an initial member.
+ */
 void ends_add(struct ends *, struct router_end *);
 /* Adds a peer during the run.  Returns false if there are too many names. */
 __attribute__((warn_unused_result))

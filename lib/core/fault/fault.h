@@ -332,6 +332,8 @@ uint64_t fault_net_deadline(const struct fault_net *);
 int fault_net_add(struct fault_net *, const char *name);
 /* The same for a server, which precedes the remote nodes.  The servers must be the last local nodes. */
 int fault_net_add_server(struct fault_net *, const char *name);
+/* The same for another local node.  It fails if there are servers. */
+int fault_net_add_local(struct fault_net *, const char *name);
 /*
  * Removes a remote node or a server.  Faults stop naming a server, and end if that empties a group or a side of their
  * link.  The next fault_out reports those ends.  Any other index, such as -1, is ignored.

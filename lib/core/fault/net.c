@@ -321,7 +321,7 @@ static void count_servers(struct fault_net *net, size_t count)
 		net->nemesis.next_ns = next_ns != FAULT_NEVER ? next_ns : net->now_ns + net->nemesis.next_ns;
 }
 
-int fault_net_add_server(struct fault_net *net, const char *name)
+static int add_last_local(struct fault_net *net, const char *name, bool is_server)
 {
 	size_t node = net->options.local_count;
 
@@ -329,9 +329,21 @@ int fault_net_add_server(struct fault_net *net, const char *name)
 		return -1;
 	memmove(net->name + node + 1, net->name + node, (net->options.node_count - 1 - node) * sizeof *net->name);
 	net->name[node] = name;
-	count_servers(net, net->options.server_count + 1);
+	if (!is_server)
+		net->options.server_first = node + 1;
+	count_servers(net, net->options.server_count + is_server);
 	nodes_changed(net);
 	return (int)node;
+}
+
+int fault_net_add_server(struct fault_net *net, const char *name)
+{
+	return add_last_local(net, name, true);
+}
+
+int fault_net_add_local(struct fault_net *net, const char *name)
+{
+	return net->options.server_count ? -1 : add_last_local(net, name, false);
 }
 
 void fault_net_remove(struct fault_net *net, int node)

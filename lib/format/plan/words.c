@@ -270,7 +270,7 @@ static int take_words(struct fault_order *o, struct words *w, struct plan_error 
 static const struct opt_command commands[] = {
 	{ "crash", "NODES", "stop the nodes, as a power failure would", .elsewhere = "stop down halt shutdown fail", .heading = "Faults" },
 	{ "kill", "NODES", "kill only the nodes' processes", .elsewhere = "sigkill terminate" },
-	{ "restart", "NODES", "start the nodes again", .elsewhere = "start up recover reboot revive" },
+	{ "restart", "NODES", "start the nodes again", .elsewhere = "up recover reboot revive" },
 	{ "pause", "NODES", "suspend the nodes' processes", .elsewhere = "freeze suspend hang sigstop hammer-time" },
 	{ "resume", "NODES", "let paused nodes continue", .elsewhere = "unpause unfreeze thaw continue sigcont" },
 	{ "isolate", "NODES", "cut each node off from all others", .elsewhere = "disconnect blackhole offline" },

@@ -19,7 +19,7 @@ enum { SEEDS = 300, STEPS = 120, BATCH_LINES_MAX = 6, RECENT = 16 };
 enum { NODES = 5, PEERS = 2, CLIENTS = 5, SERVERS = NODES + PEERS, ENDS = SERVERS + CLIENTS };
 
 /* Of all bytes that the ends receive, for all seeds.  It changes only if the behaviour of the router changes. */
-static const uint64_t DIGEST = UINT64_C(0x6e63859b09dc2a99);
+static const uint64_t DIGEST = UINT64_C(0x5339be9d4b99376d);
 
 static const char *const server_name[SERVERS] = { "n1", "n2", "n3", "a.1", "a.2", "p1", "remote" };
 static const enum access client_access[CLIENTS] = { ACCESS_NONE, ACCESS_ALL, ACCESS_CLIENTS, ACCESS_CLIENTS, ACCESS_PEERS };

@@ -273,7 +273,7 @@ static void a_node_may_go_while_lines_are_under_way_to_it(void **state)
 	assert_int_equal(traffic_clients_under_way(t), 0);
 	/* A link that was there before its end was a node. */
 	assert_true(send_text(t, 5 * MS, "n1", "n5", "to a client"));
-	assert_true(traffic_add_node(t, "n5", false));
+	assert_true(traffic_add_node(t, "n5", fault_net_add));
 	assert_false(send_text(t, 5 * MS, "n1", "n5", "to a node"));
 	order(t, 6 * MS, isolate);
 	assert_arrives(t, 10 * MS, "to a node");

@@ -34,6 +34,7 @@ struct child {
 	struct port port;
 	struct children *all;
 	struct member *member;
+	char name[WIRE_NAME_BYTES_MAX + 1];
 	pid_t pid;                      /* 0: there is no process */
 	bool is_stopping;               /* netfault has sent it a fatal signal */
 	bool by_fault;                  /* a plan or the nemesis has done that, so the exit is not logged */
@@ -225,6 +226,17 @@ static void apply_fault(struct router_end *e, const struct fault_order *o)
 
 /* --- Exits --- */
 
+/* That node may have exited too, and these lines must not count as lost then. */
+static void notify_last_node(struct children *all, const struct router_group *g)
+{
+	uint64_t *lost = &all->cluster->router.losses.count[LOSS_DOWN], before = *lost;
+	struct router_end *last = cluster_announce_to_last(all->cluster, g);
+
+	if (last)
+		port_flush(port_of(last), false);
+	*lost = before;
+}
+
 static void set_down(struct child *c)
 {
 	struct children *all = c->all;
@@ -237,6 +249,8 @@ static void set_down(struct child *c)
 	all->up--;
 	if (!all->run->over)
 		cluster_announce_down(all->cluster, &c->port.end);
+	else
+		notify_last_node(all, c->port.end.in);
 	ports_touch_clients(all->ports);        /* a draining client may have nobody left to wait for */
 }
 
@@ -329,7 +343,7 @@ static void on_reaped(struct child *c, int status)
 void children_reap(struct children *all)
 {
 	for (size_t i = 0; i < all->count; i++) {
-		struct child *c = &all->child[i];
+		struct child *c = all->child[i];
 		int status;
 
 		if (c->pid && spawn_reap_group(c->pid, &status))
@@ -362,28 +376,45 @@ static const struct port_kind child_kind = {
 
 /* --- All nodes --- */
 
+static struct child *add_child(struct children *all, const struct net_node *node)
+{
+	const struct net_options *o = all->run->options;
+	struct child *c = all->child[all->count++] = must_calloc(1, sizeof(*c));
+
+	snprintf(c->name, sizeof(c->name), "%s", node->name);
+	port_init(&c->port, all->ports, &child_kind, (struct router_end){ .role = ROUTER_NODE, .name = c->name });
+	linked_queue_append(&all->ports->nodes, &c->port.link);
+	c->all = all;
+	c->member = members_register(&all->cluster->members, &c->port.end, net_argv(o, node), o->real_time.directory);
+	siblings_inspect(c->member);
+	return c;
+}
+
 void children_open(struct children *all, struct cluster *cluster, struct ports *ports, const struct host_report *report)
 {
-	const struct net_options *o = cluster->run->options;
+	const struct net_topology *topology = &cluster->run->options->topology;
 
 	*all = (struct children){ .run = cluster->run, .cluster = cluster, .ports = ports, .report = report };
-	all->child = must_calloc(o->topology.nodes, sizeof(*all->child));
-	for (; all->count < o->topology.nodes; all->count++) {
-		const struct net_node *node = &o->topology.node[all->count];
-		struct child *c = &all->child[all->count];
+	for (size_t i = 0; i < topology->nodes; i++)
+		add_child(all, &topology->node[i]);
+}
 
-		port_init(&c->port, ports, &child_kind, (struct router_end){ .role = ROUTER_NODE, .name = node->name });
-		linked_queue_append(&ports->nodes, &c->port.link);
-		c->all = all;
-		c->member = members_register(&cluster->members, &c->port.end, net_argv(o, node), o->real_time.directory);
-		siblings_inspect(c->member);
-	}
+int children_add(struct children *all, char *name)
+{
+	struct child *c = add_child(all, &(struct net_node){ .name = name });
+	int why;
+
+	cluster_trace_peer(all->cluster, name);
+	why = start_process(c);
+	if (why)
+		exit_report_start_error(c->member, why);
+	return why;
 }
 
 void children_spawn(struct children *all)
 {
 	for (size_t i = 0; i < all->count; i++) {
-		struct child *c = &all->child[i];
+		struct child *c = all->child[i];
 		int why = start_process(c);
 
 		if (!why)
@@ -397,7 +428,7 @@ void children_spawn(struct children *all)
 void children_kill(struct children *all)
 {
 	for (size_t i = 0; i < all->count; i++)
-		send_signal(&all->child[i], SIGKILL);
+		send_signal(all->child[i], SIGKILL);
 }
 
 static void on_grace_over(void *children)
@@ -406,7 +437,7 @@ static void on_grace_over(void *children)
 
 	children_reap(all);     /* if netfault itself was stalled, some may have exited in time */
 	for (size_t i = 0; i < all->count; i++)
-		all->child[i].overdue = true;
+		all->child[i]->overdue = true;
 	children_kill(all);
 }
 
@@ -428,9 +459,9 @@ static bool has_failed_unreaped(const struct child *c)
 void children_stop(struct children *all)
 {
 	for (size_t i = 0; i < all->count; i++) {
-		if (!has_failed_unreaped(&all->child[i]))
-			all->child[i].is_stopping = true;
-		send_signal(&all->child[i], SIGTERM);
+		if (!has_failed_unreaped(all->child[i]))
+			all->child[i]->is_stopping = true;
+		send_signal(all->child[i], SIGTERM);
 	}
 	if (!all->alive)
 		uv_stop(all->ports->loop);
@@ -441,9 +472,9 @@ void children_stop(struct children *all)
 void children_close(struct children *all)
 {
 	for (size_t i = 0; i < all->count; i++) {
-		port_close(&all->child[i].port);
-		linked_queue_remove(&all->ports->nodes, &all->child[i].port.link);
+		port_close(&all->child[i]->port);
+		linked_queue_remove(&all->ports->nodes, &all->child[i]->port.link);
+		free(all->child[i]);
 	}
 	timer_free(&all->grace);
-	free(all->child);
 }

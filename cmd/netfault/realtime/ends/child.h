@@ -17,7 +17,7 @@ struct children {
 	struct cluster *cluster;
 	struct ports *ports;
 	const struct host_report *report;
-	struct child *child;
+	struct child *child[NET_NODES_MAX];
 	size_t count, alive, up;
 	struct timer *grace;            /* between SIGTERM and SIGKILL */
 };
@@ -25,6 +25,8 @@ struct children {
 void children_open(struct children *, struct cluster *, struct ports *, const struct host_report *);
 /* Ends the run if a node cannot be started. */
 void children_spawn(struct children *);
+/* Adds and starts a node, as the engine's `start_node`. */
+int children_add(struct children *, char *name);
 /* Call after SIGCHLD.  Stops the event loop when the last process of a run that is over has exited. */
 void children_reap(struct children *);
 /* Sends SIGTERM, and SIGKILL after a grace period. */

@@ -366,7 +366,8 @@ const char *proxies_set(struct proxies *all, const struct net_tcp *o, enum wire_
 	faults_apply_due(&all->cluster->faults);               /* brings the time of the faults up to date */
 	if (!o->server)
 		remove_proxy(all, find(all, o->name));
-	else if ((why = add(all, o, code)) || !traffic_add_node(all->cluster->network.traffic, find(all, o->name)->state.name, true))
+	else if ((why = add(all, o, code)) ||
+		 !traffic_add_node(all->cluster->network.traffic, find(all, o->name)->state.name, fault_net_add_server))
 		return why;             /* the traffic has room for NET_TCPS_MAX servers */
 	if (all->cluster->network.trace)
 		trace_peer(network_trace(&all->cluster->network), all->run->now_ns, o->name, !o->server);
