@@ -35,6 +35,10 @@ struct redis_connection *connection_new(int epoll, int in, int out, uint64_t id,
 	struct redis_connection *c = must_malloc(sizeof(*c));
 
 	*c = (struct redis_connection){ .epoll = epoll, .in = in, .out = out, .must_read = in != out };
+	if (!is_socket(c)) {
+		c->in_sharing = sharing_of(in);
+		c->out_sharing = sharing_of(out);
+	}
 	redis_session_init(&c->session, id, statistics, scripts);
 	return c;
 }
@@ -77,7 +81,7 @@ void connection_read(struct redis_connection *c)
 
 	if (!wants_input(c))
 		return;
-	n = read(c->in, bytes, sizeof(bytes));
+	n = sharing_read(c->in, c->in_sharing, bytes, sizeof(bytes));
 	if (n < 0 && (errno == EAGAIN || errno == EINTR)) {
 		c->must_read = false;
 		return;
@@ -125,7 +129,7 @@ static void send_replies(struct redis_connection *c)
 
 	if (s->final_bytes && !c->output_failed) {
 		headroom_fit_socket(c->out, s->final_bytes, SOCKET_BYTES, &c->is_narrowed);
-		sent = headroom_write_some(c->out, s->replies.at, s->final_bytes);
+		sent = headroom_write_some(c->out, c->out_sharing, s->replies.at, s->final_bytes);
 		c->output_failed = sent < s->final_bytes && errno != EAGAIN;
 		if (c->output_failed && !is_socket(c))
 			die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(errno));

@@ -9,6 +9,7 @@
 #define KV_REDIS_CONNECTION_H
 
 #include "cmd/kv-redis/commands/session.h"
+#include "lib/base/sharing.h"
 
 enum connection_status {
 	CONNECTION_IDLE,                /* it waits for an event */
@@ -20,6 +21,7 @@ enum connection_status {
 struct redis_connection {
 	struct redis_session session;   /* first, so that a session leads to its connection */
 	int epoll, in, out;             /* a socket is both `in` and `out` */
+	enum sharing in_sharing, out_sharing;
 	uint32_t in_events, out_events; /* as registered; a socket has only the former */
 	bool must_read;                 /* standard input may be readable without an event */
 	bool output_failed, is_stopping;
@@ -34,7 +36,7 @@ struct redis_connection {
 	size_t buffer_bytes, spare_bytes;
 };
 
-/* The connection owns the descriptors, which do not block.  Its events have it as their pointer. */
+/* The connection owns the descriptors: a non-blocking socket, or two from own_descriptor.  Its events point to it. */
 struct redis_connection *connection_new(int epoll, int in, int out, uint64_t id, struct call_statistics *, struct scripts *);
 void connection_free(struct redis_connection *);
 

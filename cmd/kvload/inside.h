@@ -70,6 +70,7 @@ struct load {
 	struct micro *micros;           /* of all clients */
 	struct line_reader in;
 	struct buf out;
+	enum sharing out_sharing;
 	struct buf *dest;               /* each `","dest":"n1","body":{` */
 	size_t dests;                   /* 0: the leader is not known yet */
 	char name[LOAD_NAME_BYTES_MAX + 1];     /* of ourselves, in lockstep */

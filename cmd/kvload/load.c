@@ -167,7 +167,12 @@ static const char closed[] = "the server closed the connection";
 
 void load_write(struct load *l)
 {
-	if (!write_buf(l->options->out, &l->out) && (errno != EAGAIN || l->options->lockstep))
+	bool is_written;
+
+	do
+		is_written = write_buf_shared(l->options->out, l->out_sharing, &l->out);
+	while (!is_written && l->options->lockstep && sharing_await(l->options->out, POLLOUT));
+	if (!is_written && (errno != EAGAIN || l->options->lockstep))
 		l->trouble = errno == EPIPE || errno == ECONNRESET ? closed : strerror(errno);
 }
 
@@ -254,6 +259,10 @@ const char *load_run(const struct load_options *options, struct load_result *res
 
 	*result = (struct load_result){ .ops = 0 };
 	line_init(&l.in, WIRE_LINE_BYTES_MAX);
+	if (!l.options->lockstep) {
+		l.in.sharing = sharing_of(l.options->in);
+		l.out_sharing = sharing_of(l.options->out);
+	}
 	/* A signal comes while we wait, and at no other time: so none is overlooked. */
 	sigemptyset(&wanted);
 	sigaddset(&wanted, SIGINT);

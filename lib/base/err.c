@@ -8,6 +8,7 @@
 #include "lib/base/err.h"
 #include "lib/base/visible.h"
 #include "lib/base/utf8.h"
+#include "lib/base/write.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -32,6 +33,7 @@ static int output_errno;        /* why stdout lost output, where that was seen *
 
 static bool dying;
 static void (*observe)(enum exit_status, const char *message);
+static bool (*divert)(const char *lines, size_t len);
 
 #ifdef __SANITIZE_ADDRESS__
 /* A process that dies does not free; what leaks in one that ends well is still told. */
@@ -68,6 +70,18 @@ const char *err_tool_name(void)
 void err_observe(void (*observer)(enum exit_status, const char *message))
 {
 	observe = observer;
+}
+
+void err_divert(bool (*taker)(const char *lines, size_t len))
+{
+	divert = taker;
+}
+
+void err_write(const char *lines, size_t len)
+{
+	/* A failure has nowhere to be reported. */
+	if (!divert || !divert(lines, len))
+		(void)!write_all(STDERR_FILENO, lines, len);
 }
 
 /* The cause stands last, so a text of `room` bytes or more loses its middle.  `to` may be the text.  Returns the length. */
@@ -127,9 +141,7 @@ static void say(enum exit_status status, const char *tail, const char *fmt, va_l
 	int end = snprintf(shown + length, TAIL_BYTES_MAX, "%s", tail);
 	length += end > 0 ? (size_t)end : 0;
 
-	/* Nothing can be said about a stderr that takes nothing. */
-	while (write(STDERR_FILENO, shown, length) < 0 && errno == EINTR)
-		;
+	err_write(shown, length);
 	if (observe && head > 0)
 		observe(status, text + head);
 	errno = saved;
@@ -186,6 +198,34 @@ void die_usage(const char *fmt, ...)
 	finish(EXIT_USAGE);
 }
 
+#ifdef __GLIBC__
+static ssize_t write_stream(void *fd, const char *bytes, size_t len)
+{
+	return write_all((int)(intptr_t)fd, bytes, len) ? (ssize_t)len : 0;
+}
+
+static int close_stream(void *fd)
+{
+	return close((int)(intptr_t)fd);
+}
+
+/* stdio discards its buffer at EAGAIN, so a non-blocking descriptor gets a stream that waits.  musl's streams are constant. */
+static void make_stream_wait(FILE **stream, int fd, int buffering)
+{
+	const cookie_io_functions_t functions = { .write = write_stream, .close = close_stream };
+	FILE *waiting;
+
+	if (!(fcntl(fd, F_GETFL) & O_NONBLOCK))
+		return;
+	waiting = fopencookie((void *)(intptr_t)fd, "w", functions);
+	if (!waiting)
+		return;
+	waiting->_fileno = fd;          /* for fileno */
+	setvbuf(waiting, NULL, buffering == _IOFBF && isatty(fd) ? _IOLBF : buffering, 0);
+	*stream = waiting;
+}
+#endif
+
 void hold_descriptors(void)
 {
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
@@ -193,6 +233,10 @@ void hold_descriptors(void)
 		if (fcntl(fd, F_GETFD) < 0 && errno == EBADF && open("/dev/null", fd ? O_RDONLY : O_WRONLY) != fd)
 			_exit(EXIT_SYSTEM);
 	}
+#ifdef __GLIBC__
+	make_stream_wait(&stdout, STDOUT_FILENO, _IOFBF);
+	make_stream_wait(&stderr, STDERR_FILENO, _IONBF);
+#endif
 }
 
 void flush_output(void)

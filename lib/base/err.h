@@ -9,6 +9,8 @@
 
 #include "lib/core/kit/memory.h"
 
+#include <stdbool.h>
+
 /* Exit status of every tool. */
 enum exit_status {
 	EXIT_DONE = 0,
@@ -33,6 +35,12 @@ void warn(const char *fmt, ...);
 __attribute__((format(printf, 2, 3), noreturn))
 void die(enum exit_status, const char *fmt, ...);
 
+/* Writes whole lines to stderr as they are.  A server must log only through this function, warn and die. */
+void err_write(const char *lines, size_t len);
+
+/* For os/log_queue: sets a function that gets the lines of err_write first, and returns true if it has taken them. */
+void err_divert(bool (*taker)(const char *lines, size_t len));
+
 /* Sets a function that gets each printed message, without the tool's name, and the status of die (else EXIT_DONE). */
 void err_observe(void (*observer)(enum exit_status, const char *message));
 
@@ -49,7 +57,7 @@ void die_silently(enum exit_status);
 
 /*
  * First in every main: a standard descriptor that the caller closed is held by one that fails,
- * so that no file opened later is taken for it.
+ * so that no file opened later is taken for it.  With glibc, stdout and stderr then also work with O_NONBLOCK.
  */
 void hold_descriptors(void);
 

@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "lib/base/sharing.h"
 #include "lib/base/text.h"
 
 struct line_reader {
@@ -20,6 +21,7 @@ struct line_reader {
 	bool skipping;                  /* inside a line that is too long */
 	bool ended;                     /* the descriptor gave its end */
 	bool edited;                    /* set by the caller: a file that people edit, decoded as text.h says */
+	enum sharing sharing;           /* set by the caller, for an inherited descriptor that must not block */
 	struct text_decoder text;
 };
 
@@ -38,9 +40,9 @@ void line_release(struct line_reader *);
 /* Frees a large buffer that has no unread bytes.  As a read does, this invalidates the last line. */
 void line_trim(struct line_reader *);
 
-/* One read: the bytes it gave, 0 at the end, or -1 and errno. */
+/* One read: the bytes it gave, 0 at the end, or -1 and errno.  On standard input, it blocks even with O_NONBLOCK. */
 ssize_t line_read(struct line_reader *, int fd);
-/* The same with another size than LINE_READ_BYTES, unless the file is `edited`. */
+/* One read of another size than LINE_READ_BYTES, unless the file is `edited`.  It can fail with EAGAIN on any descriptor. */
 ssize_t line_read_up_to(struct line_reader *, int fd, size_t bytes);
 
 /* As if these bytes had been read. */

@@ -102,6 +102,8 @@ void link_init_given(struct link *l, int in, int out)
 	link_init(l, NULL, 0);
 	l->in = in;
 	l->out = out;
+	l->lines.sharing = sharing_of(in);
+	l->out_sharing = sharing_of(out);
 }
 
 void link_release(struct link *l)
@@ -164,7 +166,7 @@ static bool await_room(struct link *l, uint64_t deadline_ns)
 
 		if (fds[0].revents || !fds[1].revents)
 			return true;
-		n = read(l->in, buf_room(&l->early, LINE_READ_BYTES), LINE_READ_BYTES);
+		n = sharing_read(l->in, l->lines.sharing, buf_room(&l->early, LINE_READ_BYTES), LINE_READ_BYTES);
 		if (n > 0)
 			l->early.len += (size_t)n;
 		else if (n == 0 || (errno != EAGAIN && errno != EINTR))
@@ -193,7 +195,7 @@ static ssize_t receive(struct link *l)
 int link_send_some(struct link *l, const char **text, size_t *len, uint64_t until_ns)
 {
 	for (bool waited = false; *len;) {
-		ssize_t n = l->out == l->in ? send(l->out, *text, *len, MSG_NOSIGNAL) : write(l->out, *text, *len);
+		ssize_t n = l->out == l->in ? send(l->out, *text, *len, MSG_NOSIGNAL) : sharing_write(l->out, l->out_sharing, *text, *len);
 
 		if (n >= 0) {
 			*text += n;

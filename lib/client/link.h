@@ -25,6 +25,7 @@ struct link {
 	const struct address *address;  /* the caller's, kept; none: descriptors that were given */
 	size_t addresses, at;
 	int in, out;                    /* one and the same for a socket; -1: not connected */
+	enum sharing out_sharing;       /* `lines` has that of `in` */
 	const char *why;                /* after -1: a clause */
 	struct line_reader lines;
 	struct buf early;               /* received while a send was blocked, and not yet in `lines` */
@@ -50,7 +51,7 @@ void link_pause_until(struct link *, uint64_t ns);
 uint64_t link_yield(struct link *, uint64_t until_ns);
 
 void link_init(struct link *, const struct address *, size_t addresses);
-/* They are the link's now and do not block. */
+/* Takes ownership of two results of own_descriptor. */
 void link_init_given(struct link *, int in, int out);
 void link_release(struct link *);
 

@@ -42,7 +42,7 @@ static void say_idle(struct node *n, const struct burst *burst)
 	wire_end(b);
 	outbox_add_line(n->outbox, &line);
 	buf_release(&line);
-	turn_write_output(n);
+	turn_drain_output(n);
 }
 
 /* Returns false if no line is left. */

@@ -113,7 +113,7 @@ int node_run(const struct node_options *options)
 		turn_fail_all_requests(&node);
 		if (!node.signal)
 			outbox_finish_links(node.outbox);
-		turn_write_output(&node);
+		turn_drain_output(&node);
 	}
 	if (node.damaged && !node.signal)
 		damaged_give_up(&node);

@@ -17,6 +17,7 @@
 #include "lib/node/state_log.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <sched.h>
 #include <unistd.h>
 #include <uv.h>
@@ -193,6 +194,12 @@ bool turn_write_output(struct node *node)
 		die(EXIT_SYSTEM, "cannot write 'stdout': %s", strerror(error));
 	}
 	return !error;
+}
+
+void turn_drain_output(struct node *node)
+{
+	while (!turn_write_output(node) && !node->output_closed && sharing_await(STDOUT_FILENO, POLLOUT))
+		;
 }
 
 void turn_fail_all_requests(struct node *node)

@@ -15,6 +15,8 @@ bool turn_is_idle(const struct node *);
 
 /* Writes the ready lines to stdout.  Returns true if all were written.  Sets output_closed if the reader is gone. */
 bool turn_write_output(struct node *);
+/* Outside the event loop: the same, but it blocks even if stdout has O_NONBLOCK. */
+void turn_drain_output(struct node *);
 /* Before an exit: fails the requests that still wait. */
 void turn_fail_all_requests(struct node *);
 /* Before an exit: waits for the workers, and flushes the log.  Do not call it from a callback of the event loop. */

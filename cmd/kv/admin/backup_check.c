@@ -2,6 +2,7 @@
 #include "lib/format/log/backup.h"
 #include "cmd/kv/keys/contents.h"
 #include "cmd/kv/command/source.h"
+#include "lib/base/sharing.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -15,7 +16,7 @@ static size_t read_some(int fd, const char *name, char bytes[static READ_BYTES])
 	ssize_t len;
 
 	do
-		len = read(fd, bytes, READ_BYTES);
+		len = read_blocking(fd, bytes, READ_BYTES);
 	while (len < 0 && errno == EINTR);
 	if (len < 0)
 		die(EXIT_SYSTEM, "cannot read '%s': %s", name, strerror(errno));

@@ -1,6 +1,7 @@
 /* source: see source.h */
 #include "cmd/kv/command/source.h"
 #include "lib/base/json/text.h"
+#include "lib/base/sharing.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -34,7 +35,7 @@ void source_read(struct buf *b, int fd, const char *path)
 	ssize_t n;
 
 	do {
-		n = read(fd, buf_room(b, PIECE), PIECE);
+		n = read_blocking(fd, buf_room(b, PIECE), PIECE);
 		if (n < 0 && errno != EINTR)
 			die(EXIT_SYSTEM, "cannot read '%s': %s", source_name(path), strerror(errno));
 		b->len += n > 0 ? (size_t)n : 0;

@@ -225,14 +225,14 @@ void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_n
 }
 
 /* The smallest send buffer of a Unix socket accepts 8 KiB, but one piece already keeps it from polling as writable. */
-size_t headroom_write_some(int fd, const char *bytes, size_t len)
+size_t headroom_write_some(int fd, enum sharing sharing, const char *bytes, size_t len)
 {
 	size_t done = 0;
 
 	if (!headroom.claim || headroom.bytes >= PIECES_BELOW_BYTES)
-		return write_some(fd, bytes, len);
+		return write_shared(fd, sharing, bytes, len);
 	while (done < len && poll(&(struct pollfd){ .fd = fd, .events = POLLOUT }, 1, 0)) {
-		size_t piece = MIN(len - done, PIECE_BYTES), written = write_some(fd, bytes + done, piece);
+		size_t piece = MIN(len - done, PIECE_BYTES), written = write_shared(fd, sharing, bytes + done, piece);
 
 		done += written;
 		if (written < piece)

@@ -14,6 +14,8 @@
 #ifndef BASE_OS_HEADROOM_H
 #define BASE_OS_HEADROOM_H
 
+#include "lib/base/sharing.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -59,8 +61,8 @@ bool headroom_sheds(int fd);
  * if the connection is shed.
  */
 void headroom_fit_socket(int fd, size_t write_bytes, int usual_bytes, bool *is_narrowed);
-/* Like write_some, after headroom_fit_socket.  When little headroom is left, it leaves at most about 2 KiB in the kernel. */
-size_t headroom_write_some(int fd, const char *bytes, size_t len);
+/* Like write_shared, after headroom_fit_socket.  When little headroom is left, it leaves at most about 2 KiB in the kernel. */
+size_t headroom_write_some(int fd, enum sharing, const char *bytes, size_t len);
 
 /* The claim is the difference of these two. */
 struct headroom_claim { uint64_t needed_bytes, held_bytes; };

@@ -1,21 +1,30 @@
 /*
- * own: a descriptor of our own for one that was inherited.
+ * own: prepares an inherited descriptor for an event loop, without changing it for the other processes that have it.
  *
- * Whether reads and writes block belongs to what a descriptor leads to, and that is shared with whoever
- * else has it: the shell whose terminal it is, the other end of a pipeline's `( ... )`.  So a pipe and a
- * terminal are opened anew.
+ * O_NONBLOCK belongs to the open file description, which the caller shares.  So a pipe or a terminal is opened again.
+ * A socket cannot be opened again, nor can another user's pipe or terminal.  lib/base/sharing.h handles those.
  */
 #ifndef BASE_OWN_H
 #define BASE_OWN_H
 
+/* Opens a pipe or a terminal again, with this access mode, O_NONBLOCK and O_CLOEXEC.  Returns -1 if that is impossible. */
+int own_reopen(int fd, int access);
+
 /*
- * Leads to what fd does, is close-on-exec and does not block (a file always is ready, and stays as it
- * is); fd stays open. -1 and errno where fd is none.
+ * Returns a close-on-exec descriptor for the same stream, or -1 and sets errno.  `fd` stays open.
+ * Pass sharing_of(result) to each read and write.
  */
 __attribute__((warn_unused_result))
 int own_descriptor(int fd);
 
 /* The same for standard input and output.  Exits with status 4 if either is unusable. */
 void must_own_stdio(int *in, int *out);
+
+/*
+ * uv_poll_init sets O_NONBLOCK, so call it between these two.  Meanwhile, a placeholder has the number of a shared
+ * descriptor.  own_unmask takes the result of own_mask.
+ */
+int own_mask(int fd);
+void own_unmask(int fd, int original);
 
 #endif

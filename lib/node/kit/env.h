@@ -6,6 +6,7 @@
 #ifndef NODE_KIT_ENV_H
 #define NODE_KIT_ENV_H
 
+#include "lib/base/sharing.h"
 #include "lib/node/kit/budget.h"
 #include "lib/node/kit/metrics.h"
 #include "lib/node/node.h"
@@ -42,6 +43,7 @@ struct node_env {
 	uint64_t now_ns;                /* the time of the current turn, or of the input that precedes it */
 	bool real_time;                 /* the event loop runs; false in lockstep (virtual time, --lockstep) */
 	bool is_rejoining;              /* it has set its damaged files aside, and is not re-admitted yet */
+	enum sharing output_sharing;    /* of stdout, while the event loop runs */
 	struct counters *counters;
 
 	/* The first argument of every hook and of the functions below.  Modules cannot look inside it. */

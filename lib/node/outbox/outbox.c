@@ -239,7 +239,7 @@ int outbox_write(struct outbox *o, int fd)
 	int error;
 
 	assert(!o->line_buffer);
-	error = write_buf(fd, &o->ready) ? 0 : errno;
+	error = write_buf_shared(fd, o->env->output_sharing, &o->ready) ? 0 : errno;
 	o->env->counters->bytes_out += before - o->ready.len;
 	if (!error)
 		buf_clear(&o->ready, KEEP_BYTES);

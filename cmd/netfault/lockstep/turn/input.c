@@ -4,6 +4,7 @@
  * A line is sent at its `at`, or at time 0 where it has none; those of one time in the order they came in.
  */
 #include "cmd/netfault/lockstep/turn/input.h"
+#include "lib/base/sharing.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -14,7 +15,7 @@ enum { READ_BYTES = 1 << 16, INPUT_BYTES_MAX = 1 << 30 };
 static void read_all(struct buf *b)
 {
 	for (;;) {
-		ssize_t got = read(STDIN_FILENO, buf_room(b, READ_BYTES), READ_BYTES);
+		ssize_t got = read_blocking(STDIN_FILENO, buf_room(b, READ_BYTES), READ_BYTES);
 
 		if (got < 0 && errno == EINTR)
 			continue;

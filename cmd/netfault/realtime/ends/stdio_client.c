@@ -73,21 +73,30 @@ static void release_originals(void)
 	close(null);
 }
 
+static void open_port(struct port *p)
+{
+	int in, out, original_in, original_out;
+
+	must_own_stdio(&in, &out);
+	original_in = own_mask(in);
+	original_out = own_mask(out);
+	port_open(p, (struct socket){ .fd = in }, out);
+	own_unmask(in, original_in);
+	own_unmask(out, original_out);
+	p->io.in_sharing = sharing_of(in);
+	p->io.out_sharing = sharing_of(out);
+}
+
 void stdio_client_open(struct clients *all)
 {
 	const struct net_options *o = all->run->options;
 	const bool has_nodes = all->children->count || all->peers->count;
 	struct client *c;
-	int in, out;
 
 	if (o->cluster.workload || (!has_nodes && o->topology.proxies))
 		return;
-	in = own_descriptor(STDIN_FILENO);
-	out = own_descriptor(STDOUT_FILENO);
-	if (in < 0 || out < 0)
-		die(EXIT_SYSTEM, "cannot use '%s': %s", in < 0 ? "stdin" : "stdout", strerror(errno));
 	c = client_new(all, &stdio_kind, must_strdup("stdin"));
-	port_open(&c->port, (struct socket){ .fd = in }, out);
+	open_port(&c->port);
 	all->ports->stdio = &c->port;
 	if (isatty(STDIN_FILENO) && !is_in_background(c))
 		warn("reading %slines from the terminal; ^D ends", has_nodes ? "JSON " : "");

@@ -30,14 +30,16 @@ void channel_close(struct channel *c, struct closer *closer)
 
 ssize_t channel_read(const struct channel *c, char *bytes, size_t len)
 {
-	return c->tls ? tls_read(c->tls, bytes, len) : read(c->in->fd, bytes, len);
+	return c->tls ? tls_read(c->tls, bytes, len) : sharing_read(c->in->fd, c->in_sharing, bytes, len);
 }
 
 size_t channel_write(const struct channel *c, const char *bytes, size_t len)
 {
 	if (c->tls)
 		return tls_write(c->tls, bytes, len);
-	return c->is_narrowed ? headroom_write_some(c->out->fd, bytes, len) : write_some(c->out->fd, bytes, len);
+	if (c->is_narrowed)
+		return headroom_write_some(c->out->fd, c->out_sharing, bytes, len);
+	return write_shared(c->out->fd, c->out_sharing, bytes, len);
 }
 
 /* --- Closing --- */

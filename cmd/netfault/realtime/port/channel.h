@@ -8,6 +8,7 @@
 
 #include "cmd/netfault/realtime/port/watch.h"
 #include "cmd/netfault/realtime/tls/tls.h"
+#include "lib/base/sharing.h"
 
 /* A connected socket that the event loop does not watch. */
 struct socket {
@@ -18,6 +19,7 @@ struct socket {
 struct channel {
 	struct watch *in, *out;         /* NULL: closed */
 	struct tls_stream *tls;         /* or NULL */
+	enum sharing in_sharing, out_sharing;   /* of the inherited standard input and output */
 	bool is_narrowed;               /* see headroom_fit_socket */
 };
 
