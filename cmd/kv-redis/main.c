@@ -5,6 +5,7 @@
 #include "lib/base/cli/start.h"
 #include "lib/base/os/headroom.h"
 #include "lib/base/os/init.h"
+#include "lib/base/os/log_queue.h"
 #include "lib/base/os/memory_limit.h"
 #include "lib/base/os/own.h"
 #include "cmd/kv-redis/process/confinement.h"
@@ -140,6 +141,7 @@ static void serve(void *setup)
 	backend_init(&backend, s->servers.at, s->timeout_ns ? s->timeout_ns : DEFAULT_TIMEOUT_NS);
 	if (s->is_isolated)
 		prepare_isolation(s, &backend.client.link);
+	log_queue_open();
 	headroom_open(false);
 	if (s->is_isolated)
 		confinement_enter();

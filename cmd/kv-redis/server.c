@@ -2,6 +2,7 @@
 #include "cmd/kv-redis/server.h"
 #include "lib/base/err.h"
 #include "lib/base/os/allocator.h"
+#include "lib/base/os/log_queue.h"
 #include "lib/base/os/own.h"
 #include "cmd/kv-redis/server_inside.h"
 #include "cmd/kv-redis/process/stop_signal.h"
@@ -360,14 +361,16 @@ static void await_events(struct server *s, const sigset_t *stop_signals)
 		{ .fd = s->epoll, .events = POLLIN },
 		{ .fd = s->backend->client.link.in, .events = POLLIN },
 	};
-	struct timespec interval = link_timespec(TIMER_NS);
+	const int log_ms = log_queue_flush();
+	const bool has_timer = s->timer_ns || has_background_requests(s) || log_ms >= 0;
+	struct timespec interval = link_timespec(log_ms < 0 ? TIMER_NS : earlier(TIMER_NS, (uint64_t)log_ms * MS_NS));
 	sigset_t mask;
 
 	if (s->ready.first || topics_has_notified(&s->pubsub.topics) || (s->stdio && connection_must_read(s->stdio)))
 		return;
 	sigprocmask(SIG_BLOCK, stop_signals, &mask);
 	if (!stop_signal)
-		ppoll(fds, 2, s->timer_ns || has_background_requests(s) ? &interval : NULL, &mask);
+		ppoll(fds, 2, has_timer ? &interval : NULL, &mask);
 	sigprocmask(SIG_SETMASK, &mask, NULL);
 	if (fds[1].revents)
 		backend_drain(s->backend);
@@ -449,6 +452,7 @@ void redis_server_run(struct backend *backend, struct listeners *listeners, bool
 	}
 	close_listeners();
 	drain(s);
+	log_queue_close();
 	signal(stop_signal, SIG_DFL);
 	raise(stop_signal);
 	abort();

@@ -1,5 +1,6 @@
 /* node: creates the modules, runs the event loop or the lockstep loop, and frees the modules again. */
 #include "lib/base/err.h"
+#include "lib/base/os/log_queue.h"
 #include "lib/node/hooks.h"
 #include "lib/node/input.h"
 #include "lib/node/keys/pool.h"
@@ -74,6 +75,7 @@ static void die_of_closed_output(struct node *node)
 {
 	turn_drain_disk(node);
 	if (!node->sigpipe_ignored) {
+		log_queue_close();
 		signal(SIGPIPE, SIG_DFL);
 		raise(SIGPIPE);
 	}
@@ -120,5 +122,6 @@ int node_run(const struct node_options *options)
 	if (node.output_closed)
 		die_of_closed_output(&node);
 	destroy(&node);
+	log_queue_close();
 	return node.signal;
 }

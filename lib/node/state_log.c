@@ -13,10 +13,8 @@
 #include "lib/node/runtime.h"
 
 #include <inttypes.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #define SECOND UINT64_C(1000000000)
 #define SECONDS(ns) ((double)(ns) / 1e9)
@@ -50,7 +48,6 @@ static const struct consensus_view *view(const struct node *n)
 	return consensus_view(n->consensus);
 }
 
-/* Lines stay held while stderr is full: a stalled reader must not stop the node. */
 static void print_held(struct node *n, bool due)
 {
 	struct line *line = n->state_log->line;
@@ -61,8 +58,6 @@ static void print_held(struct node *n, bool due)
 	for (int i = KINDS - 1; due && i >= 0; i--) {
 		if (!line[i].count)
 			continue;
-		if (poll(&(struct pollfd){ .fd = STDERR_FILENO, .events = POLLOUT }, 1, 0) <= 0)
-			break;
 		if (line[i].count > 1 || now - line[i].at_ns >= SECOND / 10)
 			buf_printf(&line[i].text, " (%.1f s ago; %" PRIu64 " similar lines suppressed)",
 				   SECONDS(now - line[i].at_ns), line[i].count - 1);

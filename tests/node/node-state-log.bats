@@ -253,6 +253,7 @@ member removed: 'n3' left the cluster; voters: 'n1', 'n2', 'n4'"
 	dd if=/dev/zero of=full bs=4096 oflag=nonblock 2>/dev/null || true
 	for mode in --seed=1 --lockstep; do
 		for stderr in - 6 9; do
+			[ "$mode $stderr" != '--lockstep 9' ] || continue # in virtual time, the node waits for the reader
 			timeout "$patience" env --default-signal=PIPE bash -c "exec \"\$@\" 2>&$stderr" - \
 				"$NODE" "${alone[@]}" --seed 1 "$mode" <input >output
 			grep -q write_ok output

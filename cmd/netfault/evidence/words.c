@@ -2,13 +2,13 @@
 #include "cmd/netfault/evidence/words.h"
 #include "cmd/netfault/evidence/blame.h"
 #include "cmd/netfault/evidence/cause.h"
+#include "lib/base/err.h"
 #include "lib/base/visible.h"
 #include "lib/base/write.h"
 #include "cmd/netfault/kit/failure.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -46,8 +46,10 @@ static void tell(const struct words *w, int fd, const char *p, const char *end)
 		p = stop;
 	}
 	/* Other errors have nowhere to be reported. */
-	while (!write_buf(fd, &text) && errno == EAGAIN)
-		poll(&(struct pollfd){ .fd = fd, .events = POLLOUT }, 1, -1);
+	if (fd == STDERR_FILENO)
+		err_write(text.at, text.len);
+	else
+		(void)!write_all(fd, text.at, text.len);
 	buf_release(&text);
 }
 

@@ -2,6 +2,7 @@
 #include "cmd/netfault/realtime/tls_client.h"
 #include "lib/base/err.h"
 #include "lib/base/os/address.h"
+#include "lib/base/os/log_queue.h"
 #include "lib/base/write.h"
 #include "cmd/netfault/realtime/tls/tls.h"
 
@@ -24,17 +25,26 @@ struct connection {
 	enum { INPUT_OPEN, INPUT_ENDED, INPUT_CLOSED } input;   /* closed: nothing more is sent */
 };
 
+/* The local client must be able to fail over while the message waits for a stalled stderr. */
+_Noreturn static void exit_connection(const struct connection *c)
+{
+	close(c->local);
+	die_silently(EXIT_SYSTEM);
+}
+
 /* faultline-host recognizes this message, and prints it only to a terminal. */
 _Noreturn static void die_unreachable(const struct connection *c, const char *why)
 {
-	die(EXIT_SYSTEM, "cannot reach '%s' at '%s': %s", c->host->name, c->host->address, why);
+	warn("cannot reach '%s' at '%s': %s", c->host->name, c->host->address, why);
+	exit_connection(c);
 }
 
 _Noreturn static void die_of_stream(const struct connection *c, const char *lost)
 {
 	if (!tls_error(c->stream))
 		die_unreachable(c, lost);
-	die(EXIT_SYSTEM, "TLS with '%s' at '%s' has failed: %s", c->host->name, c->host->address, tls_error(c->stream));
+	warn("TLS with '%s' at '%s' has failed: %s", c->host->name, c->host->address, tls_error(c->stream));
+	exit_connection(c);
 }
 
 static bool await(int fd, short event, int timeout_ms)
@@ -162,6 +172,7 @@ static struct {
 	struct stat socket_file;
 	struct tls_credentials *credentials;
 	uint64_t stamp;                 /* of the files, before they were last read */
+	volatile sig_atomic_t may_have_log, stop_signal;
 } client;
 
 /* The path may have been replaced meanwhile, as by another `connect` with the same directory. */
@@ -173,10 +184,13 @@ static void remove_own_socket(void)
 		unlink(client.local.path);
 }
 
+/* A signal handler cannot write the log's queue, so await_connection then exits instead. */
 static void on_stop(int number)
 {
 	remove_own_socket();
-	_exit(128 + number);
+	if (!client.may_have_log || client.stop_signal)
+		_exit(128 + number);
+	client.stop_signal = number;
 }
 
 /* It only interrupts the wait.  With SIG_IGN, the listener's processor time would omit that of its connections. */
@@ -226,6 +240,7 @@ static void start_connection(int local)
 		return;
 	handle_stops(SIG_DFL);
 	close(client.listener);
+	log_queue_open();
 	connect_tcp(&c, &client.remote);
 	shake_hands(&c, client.credentials);
 	while (copy_once(&c))
@@ -250,12 +265,26 @@ static void open_listener(const struct net_options *o)
 	(void)lstat(client.local.path, &client.socket_file);
 }
 
+/* Returns the connection, or -1. */
+static int await_connection(void)
+{
+	const int log_ms = log_queue_flush();
+
+	client.may_have_log = log_ms >= 0;
+	if (client.stop_signal) {
+		log_queue_close();
+		_exit(128 + client.stop_signal);
+	}
+	return await(client.listener, POLLIN, log_ms) ? accept4(client.listener, NULL, NULL, SOCK_NONBLOCK) : -1;
+}
+
 /* The socket exists before the slow first load, because `connect` waits for it. */
 void tls_client_run(const struct net_options *o)
 {
 	struct buf why = { 0 };
 
 	client.options = o;
+	log_queue_open();
 	open_listener(o);
 	handle_stops(on_stop);
 	signal(SIGPIPE, SIG_IGN);
@@ -265,7 +294,7 @@ void tls_client_run(const struct net_options *o)
 		die(tls_unavailable() ? EXIT_SYSTEM : EXIT_USAGE, "%.*s", (int)why.len, why.at);
 	}
 	for (;;) {
-		const int local = await(client.listener, POLLIN, -1) ? accept4(client.listener, NULL, NULL, SOCK_NONBLOCK) : -1;
+		const int local = await_connection();
 
 		while (waitpid(-1, NULL, WNOHANG) > 0)
 			continue;

@@ -5,6 +5,7 @@
 #include "cmd/simtime/process/handlers.h"
 #include "cmd/simtime/process/process.h"
 #include "lib/base/err.h"
+#include "lib/base/os/simulated.h"
 
 #include <errno.h>
 #include <sched.h>
@@ -109,6 +110,8 @@ void sys_prctl(struct thread *t)
 {
 	if ((int)t->call.args[0] == PR_SET_PDEATHSIG)
 		signals_expect_at_exits();
+	if ((int)t->call.args[0] == PR_SIMULATED)
+		call_return(t, 0);
 	if ((int)t->call.args[0] == PR_SET_DUMPABLE && t->call.args[1] <= 1)
 		call_return(t, 0);
 }
