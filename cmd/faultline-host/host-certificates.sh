@@ -48,7 +48,7 @@ verify_files() {
 	return $verdict_status
 }
 
-print_findings() { [ -z "$said" ] || printf '%s\n' "$said" >&2; }
+print_findings() { [ -z "$said" ] || log_line "$said"; }
 
 # check_certificates strict|warn|quiet: exits if the host cannot start with the files.  With `strict`, it also exits if they
 # keep someone from connecting.  With `quiet`, it leaves the other messages to the netfault that is about to start.
