@@ -3,9 +3,11 @@
 #include "cmd/netfault/realtime/ends/accepted.h"
 #include "cmd/netfault/realtime/ends/stdio_client.h"
 #include "cmd/netfault/realtime/port/bounds.h"
+#include "cmd/netfault/realtime/port/logger.h"
 #include "cmd/netfault/realtime/renewal.h"
 #include "cmd/netfault/realtime/scheduler.h"
 #include "cmd/netfault/realtime/tcp/proxies.h"
+#include "lib/base/os/log_queue.h"
 
 #include <signal.h>
 
@@ -18,6 +20,7 @@ struct net {
 	uv_signal_t on_signal[4];
 	uint64_t signal_ms;             /* when run.signal arrived */
 	uint64_t lost_down;             /* the lines lost for nodes that were down, before the shutdown */
+	struct logger logger;
 	struct scheduler scheduler;
 	struct tenants tenants;
 	struct slots slots;
@@ -92,6 +95,7 @@ static void on_turn(uv_prepare_t *handle)
 	intake_resume(&n->ports);
 	cluster_trim(&n->cluster);
 	restrictions_trim(&n->restrictions);
+	logger_end_turn(&n->logger);
 }
 
 /* A second signal kills the nodes, unless it follows closely: timeout(1) and terminals can send two. */
@@ -186,6 +190,7 @@ static void open_net(struct net *n, const struct net_options *options)
 	wire_modules(n);
 	cluster_open(&n->cluster, &n->run, engine);
 	open_loop(n);
+	logger_open(&n->logger, &n->loop, options->real_time.backgrounds > 0);
 	ports_open(&n->ports, &n->cluster.router, &n->loop);
 	handshake->held_bytes_max = least(handshake->held_bytes_max, n->ports.budget.limit[BUDGET_BACKLOG] / 2);
 	restrictions_open(&n->restrictions, &n->ports, &n->tenants);
@@ -197,7 +202,7 @@ static void open_net(struct net *n, const struct net_options *options)
 	probation_open(&n->probation, &n->clients, &n->report);
 	host_report_open(&n->report, &n->restrictions, &n->listeners);
 	n->renewal = renewal_start(&n->reload);
-	background_open(&n->background, &n->run, &n->loop);
+	background_open(&n->background, &n->run, &n->loop, n->logger.command_output);
 	children_open(&n->children, &n->cluster, &n->ports, &n->report);
 	peers_open(&n->peers, &n->cluster, &n->ports, &n->listeners, &n->relays);
 	listeners_resume(&n->listeners);
@@ -244,6 +249,7 @@ static void close_net(struct net *n)
 	cluster_close(&n->cluster);
 	children_close(&n->children);
 	ports_close(&n->ports);
+	logger_close(&n->logger);
 	close_loop(n);
 	peers_free(&n->peers);
 }
@@ -261,6 +267,7 @@ enum exit_status net_run(const struct net_options *options)
 	status = n->run.status;
 	sig = n->run.signal;
 	free(n);
+	log_queue_close();
 	if (over->judge)
 		status = over->judge(over->what, NULL, status);
 	if (sig) {

@@ -45,7 +45,8 @@ static void start(struct job *j)
 		return;
 	command = net_fill_in(j->given, NET_CLIENT_PLACEHOLDER, j->client);
 	why = spawn_start(&(struct spawn){
-		SPAWN_SHELL(command), .in = SPAWN_NULL, .out = STDERR_FILENO, .own_group = true, .death_signal = SIGTERM,
+		SPAWN_SHELL(command), .in = SPAWN_NULL, .out = j->all->output, .err = STDOUT_FILENO,
+		.own_group = true, .death_signal = SIGTERM,
 	}, &process);
 	if (why && why != j->start_error)
 		warn("cannot start '%s': %s; retrying", command, strerror(why));
@@ -98,9 +99,9 @@ bool background_demand(struct background *all, const char *client)
 	return true;
 }
 
-void background_open(struct background *all, const struct run *run, uv_loop_t *loop)
+void background_open(struct background *all, const struct run *run, uv_loop_t *loop, int output)
 {
-	*all = (struct background){ .run = run, .loop = loop };
+	*all = (struct background){ .run = run, .loop = loop, .output = output };
 	background_demand(all, "");
 }
 

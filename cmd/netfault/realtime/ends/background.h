@@ -16,10 +16,11 @@
 struct background {
 	const struct run *run;
 	uv_loop_t *loop;
+	int output;                     /* the commands' stdout and stderr */
 	struct linked_list jobs;
 };
 
-void background_open(struct background *, const struct run *, uv_loop_t *);
+void background_open(struct background *, const struct run *, uv_loop_t *, int output);
 /* Starts the commands for this client, unless they run or have just failed.  Returns false if the host lacks the memory. */
 bool background_demand(struct background *, const char *client);
 /* Records that the holder of a certificate has used the client's processes, and may have taken them over. */
