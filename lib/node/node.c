@@ -6,6 +6,7 @@
 #include "lib/node/loop.h"
 #include "lib/node/salvage/salvage.h"
 #include "lib/node/startup/damaged.h"
+#include "lib/node/startup/member_poll.h"
 #include "lib/node/startup/startup.h"
 #include "lib/node/state_log.h"
 #include "lib/node/turn.h"
@@ -117,6 +118,8 @@ int node_run(const struct node_options *options)
 	}
 	if (node.damaged && !node.signal)
 		damaged_give_up(&node);
+	if (node.member_poll && !node.signal)
+		member_poll_give_up(&node);
 	if (node.output_closed)
 		die_of_closed_output(&node);
 	destroy(&node);

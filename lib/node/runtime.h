@@ -19,6 +19,8 @@
 struct pending_init {
 	struct queue requests;          /* the inits to answer once loading ends */
 	char *members;                  /* the members that the last init names, as JSON, or NULL */
+	char *other_nodes;              /* the members of --nodes, as JSON, if the directory was created with others */
+	struct store_report nodes_mismatch;     /* describes that difference */
 	bool restarted;                 /* the last init has "restarted":true, so its list may be out of date */
 	bool is_unlisted;               /* netfault's last init does not list this node as a member */
 	bool from_netfault;             /* some init has come from `net` */
@@ -52,6 +54,7 @@ struct node {
 	/* startup/ */
 	struct loading *loading;        /* not NULL while the directory is being loaded */
 	struct damaged *damaged;        /* not NULL while the node waits to rejoin, because the directory is damaged */
+	struct member_poll *member_poll;        /* not NULL while the node waits for a peer to confirm its list of members */
 	struct rejoin rejoin;
 	bool serving;                   /* it is loaded, and the node takes part in the cluster */
 	struct pending_init init;

@@ -12,6 +12,7 @@
 #include "lib/node/input.h"
 #include "lib/node/loop.h"
 #include "lib/node/startup/damaged.h"
+#include "lib/node/startup/member_poll.h"
 #include "lib/node/startup/rejoin.h"
 #include "lib/node/startup/startup.h"
 #include "lib/node/state_log.h"
@@ -126,9 +127,9 @@ void turn_run(struct node *node, bool input_waits)
 	bool reads_wait;
 
 	node->repeat_turn = false;
-	if (node->loading || node->damaged) {
+	if (node->loading || node->damaged || node->member_poll) {
 		startup_continue(node);
-		node->repeat_turn |= !node->damaged;
+		node->repeat_turn |= !node->damaged && !node->member_poll;
 		if (node->damaged)
 			monitor_damaged_turn(node);
 	} else if (node->serving) {
@@ -148,6 +149,8 @@ uint64_t turn_deadline(const struct node *node)
 {
 	uint64_t tick_ns, first;
 
+	if (node->member_poll)
+		return member_poll_deadline(node);
 	if (!node->serving)
 		return node->damaged ? damaged_deadline(node) : UINT64_MAX;
 	tick_ns = consensus_tick_ns(node->consensus);
@@ -167,7 +170,7 @@ bool turn_is_idle(const struct node *node)
 {
 	if (node->repeat_turn)
 		return false;
-	return !node->serving ||
+	return !node->serving || node->member_poll ||
 	       (!storage_is_flushing(node->storage) && !storage_pending_bytes(node->storage) && apply_is_idle(node->apply));
 }
 

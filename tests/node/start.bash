@@ -20,6 +20,13 @@ start() {
 	netfault --listen unix:net "$@" 2>>log &
 }
 
+# start_named 'NAME...' [NODE-OPTION...]: starts these nodes, each in the directory of its name.
+start_named() {
+	local id nodes=() options="${*:2}"
+	for id in $1; do nodes+=(-n "$id=exec $NODE --data $id ${options//\{id\}/$id}"); done
+	start "${nodes[@]}"
+}
+
 stop() {
 	local job
 	for job in $(jobs -p); do

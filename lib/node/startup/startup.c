@@ -7,6 +7,7 @@
 #include "lib/node/startup/directory.h"
 #include "lib/node/startup/load.h"
 #include "lib/node/startup/member_list.h"
+#include "lib/node/startup/member_poll.h"
 #include "lib/node/startup/notify.h"
 #include "lib/node/startup/rejoin.h"
 #include "lib/node/startup/restore.h"
@@ -15,7 +16,7 @@
 
 void startup_reply_to_init(struct node *node, const struct origin *from)
 {
-	if (node->loading || node->damaged)
+	if (node->loading || node->damaged || node->member_poll)
 		queue_push(&node->init.requests, 0, from, (struct wire_text){ 0 });
 	else if (wire_text_is(from->src, "net") && consensus_is_empty(node->consensus))
 		outbox_reply(node->outbox, from, TEXT("\"type\":\"init_ok\",\"empty\":true"));
@@ -23,37 +24,57 @@ void startup_reply_to_init(struct node *node, const struct origin *from)
 		outbox_reply(node->outbox, from, TEXT("\"type\":\"init_ok\""));
 }
 
-/* The directory is loaded. */
+static void reply_to_pending_inits(struct node *node)
+{
+	for (struct waiting *w; (w = queue_front(&node->init.requests)); queue_pop(&node->init.requests)) {
+		struct origin from = waiting_origin(w);
+
+		startup_reply_to_init(node, &from);
+	}
+}
+
 static void start_serving(struct node *node)
 {
-	struct pending_init *init = &node->init;
-	const char *why = init->members ? member_list_check(node, init->members) : NULL;
-
-	if (why)
-		die(EXIT_USAGE, "init: %s", why);
+	free(node->init.other_nodes);
+	node->init.other_nodes = NULL;
 	announce_started();
 	node->serving = true;
 	requests_start(node->requests);
 	space_start(node->space);
 	rejoin_start(node);
-	if (init->is_unlisted && !node->env.is_rejoining)
+	if (node->init.is_unlisted && !node->env.is_rejoining)
 		consensus_set_outsider(node->consensus);
 	consensus_start(node->consensus);
-	for (struct waiting *w; (w = queue_front(&init->requests)); queue_pop(&init->requests)) {
-		struct origin from = waiting_origin(w);
-
-		startup_reply_to_init(node, &from);
-	}
+	reply_to_pending_inits(node);
 	notify_ready(&node->env);
+}
+
+static void finish_loading(struct node *node)
+{
+	if (member_list_check(node))
+		member_poll_begin(node);
+	else
+		start_serving(node);
+}
+
+/* A node with --id has started before its init. */
+static void finish_poll(struct node *node)
+{
+	if (node->serving)
+		reply_to_pending_inits(node);
+	else
+		start_serving(node);
 }
 
 void startup_release(struct node *node)
 {
 	load_release(node);
 	damaged_release(node);
+	member_poll_release(node);
 	queue_release(&node->init.requests);
 	buf_release(&node->init.error);
 	free(node->init.members);
+	free(node->init.other_nodes);
 }
 
 /* --- Opening --- */
@@ -92,6 +113,21 @@ static char *initial_text(const struct node *node, const char *const *members, s
 	return count ? directory_format_members(members, count) : NULL;
 }
 
+/* --nodes may name the current members in place of the initial ones, which only the loaded directory can show. */
+static int open_despite_nodes(struct node *node, const char *named, struct store_report *report)
+{
+	struct pending_init *init = &node->init;
+	int rc;
+
+	init->nodes_mismatch = *report;
+	free(init->other_nodes);
+	init->other_nodes = must_strdup(named);
+	rc = directory_try_open(node, NULL, report);
+	if (!rc && !store_cluster(storage_store(node->storage)))
+		node_die(STORE_EOTHER, "%s", init->nodes_mismatch.text);
+	return rc;
+}
+
 static void open_directory(struct node *node, const char *initial)
 {
 	const struct node_options *o = node->env.options;
@@ -106,6 +142,8 @@ static void open_directory(struct node *node, const char *initial)
 	else if (o->restore)
 		restore_directory(node, initial);
 	rc = directory_try_open(node, !initial && node->env.is_rejoining ? DIRECTORY_JOINER : initial, &report);
+	if (rc == STORE_EOTHER && o->member_count)
+		rc = open_despite_nodes(node, initial, &report);
 	if (rc) {
 		damaged_begin(node, rc, &report);
 		return;
@@ -119,7 +157,7 @@ static void open_directory(struct node *node, const char *initial)
 	else
 		load_begin(node, &kv_machine, kv_machine_open(o->seed));
 	if (load_some(node, true))
-		start_serving(node);
+		finish_loading(node);
 }
 
 static void open_node(struct node *node, const char *const *members, size_t count)
@@ -136,7 +174,10 @@ void startup_continue(struct node *node)
 
 	if (node->loading) {
 		if (load_some(node, false))
-			start_serving(node);
+			finish_loading(node);
+	} else if (node->member_poll) {
+		if (member_poll_turn(node))
+			finish_poll(node);
 	} else if (damaged_turn(node, &stored)) {
 		open_directory(node, stored ? stored : is_joiner(node) ? DIRECTORY_JOINER : node->init.members);
 		free(stored);
@@ -152,6 +193,17 @@ static bool is_unlisted(const struct node *node, const struct startup_request *r
 		if (!strcmp(request->members[i], request->id))
 			return false;
 	return request->from_netfault && !o->join && !o->restore;
+}
+
+/* Only the first line from netfault can stop a node that is serving.  Any other init gets an error. */
+static const char *check_late_init(struct node *node, const struct startup_request *request)
+{
+	const char *why = member_list_check(node);
+
+	if (!why || !request->from_netfault || node->counters.lines != 1)
+		return why;
+	member_poll_begin(node);
+	return NULL;
 }
 
 const char *startup_init(struct node *node, const struct startup_request *request)
@@ -171,13 +223,16 @@ const char *startup_init(struct node *node, const struct startup_request *reques
 			   request->from_netfault && node->counters.lines == 1 ? "; under netfault, omit --id or write --id {id}" : "", 0);
 		return init->error.at;
 	}
-	if (!node->serving && !node->loading && !node->damaged)
-		open_node(node, request->members, request->count);
-	if (!request->count)
+	if (request->count) {
+		free(init->members);
+		init->members = directory_format_members(request->members, request->count);
+	}
+	if (node->loading || node->damaged || node->member_poll)
 		return NULL;
-	free(init->members);
-	init->members = directory_format_members(request->members, request->count);
-	return node->serving ? member_list_check(node, init->members) : NULL;
+	if (node->serving)
+		return check_late_init(node, request);
+	open_node(node, request->members, request->count);
+	return NULL;
 }
 
 /* --- Options --- */

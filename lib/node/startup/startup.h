@@ -3,6 +3,7 @@
  *
  * Once the node knows its name, it restores a backup if asked to, opens its directory, and loads the snapshot and the
  * log.  A long load continues over several turns.  A damaged directory makes the node wait to rejoin (damaged.h).
+ * A list of members that contradicts the directory needs a peer's confirmation (member_poll.h).
  * Every other error in the options or in the directory ends the process.
  */
 #ifndef NODE_STARTUP_STARTUP_H
@@ -28,7 +29,7 @@ void startup_begin(struct node *);
 const char *startup_init(struct node *, const struct startup_request *);
 /* Sends `init_ok` now, or once the directory is loaded. */
 void startup_reply_to_init(struct node *, const struct origin *);
-/* Call in each turn while node->loading or node->damaged is set. */
+/* Call in each turn while node->loading, node->damaged or node->member_poll is set. */
 void startup_continue(struct node *);
 void startup_release(struct node *);
 
