@@ -1,0 +1,57 @@
+#!/usr/bin/env bats
+# faultline-host: a host that was down while the others were replaced.
+# bats file_tags=tool:faultline-host,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# inputs: $NODE faultline-certs faultline-host kv netfault
+# shellcheck disable=SC2154  # eventually.bash sets patience
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+load host.bash
+
+export FAULTLINE_SETTING_NODE=${NODE:-raft-node}
+
+control() { kv -s "unix:$1/run/control" -t "${patience}s" "${@:2}"; }
+
+# list_hosts NAME PATTERN: keeps the matching hosts of the whole cluster in this host's settings.
+list_hosts() {
+	sed -i '/^host /d' "$1/host"
+	grep "^host $2 " all >>"$1/host"
+}
+
+@test "a host passes check with the current hosts, catches up and votes" {
+	make_cluster n1 n2 n3 n4 n5
+	cp n1/host all
+	for name in n1 n2 n3; do list_hosts $name 'n[123]'; done
+	for name in n4 n5; do echo join >>$name/host; done
+	start_host n1 n2 n3
+	on_host n1 put k old
+	on_host n1 wait caught-up
+	stop_host n3
+	for name in n1 n2; do
+		list_hosts $name 'n.'
+		stop_host $name
+		start_host $name
+	done
+	start_host n4 n5
+	for name in n4 n5; do control n1 join $name; done
+	for name in n1 n2; do
+		control n4 leave $name
+		stop_host $name
+	done
+	on_host n4 put k missed
+
+	list_hosts n3 'n[345]'
+	run -0 faultline-host -f n3/host check
+	assert_output --partial 'only if another host confirms the list'
+	start_host n3
+	on_host n4 wait caught-up
+	assert_equal "$(on_host n3 get --stale k)" missed
+	stop_host n5
+	on_host n3 put k voted
+
+	stop_host n3
+	list_hosts n3 n3
+	run -2 faultline-host -f n3/host check
+	assert_output --partial 'start it with its members'
+}
