@@ -75,6 +75,30 @@ const char *census_member(const struct census_node *n, size_t i)
 	return json_string_value(i < count ? json_array_get(voters, i) : json_array_get(learners, i - count));
 }
 
+static bool lists(const struct census_node *n, const char *name)
+{
+	for (size_t i = 0; census_member(n, i); i++)
+		if (!strcmp(census_member(n, i), name))
+			return true;
+	return false;
+}
+
+static bool has_leader(const struct census *c)
+{
+	for (size_t i = 0; i < c->nodes; i++)
+		if (census_leads(&c->node[i]))
+			return true;
+	return false;
+}
+
+bool census_is_member(const struct census *c, const char *name)
+{
+	for (size_t i = 0; i < c->nodes; i++)
+		if (census_leads(&c->node[i]) && lists(&c->node[i], name))
+			return true;
+	return !has_leader(c);
+}
+
 /* The node of that name, new if need be; NULL if there is no room. */
 static struct census_node *add(struct census *c, const char *name)
 {
@@ -86,7 +110,7 @@ static struct census_node *add(struct census *c, const char *name)
 	if (c->nodes == CENSUS_NODES_MAX || strlen(name) > WIRE_NAME_BYTES_MAX)
 		return NULL;
 	n = &c->node[c->nodes++];
-	n->status = NULL;
+	*n = (struct census_node){ 0 };
 	memcpy(n->name, name, strlen(name) + 1);
 	return n;
 }
@@ -169,31 +193,48 @@ static bool ask_member(const struct census *c, struct client *by, const char *na
 	return is_sent;
 }
 
-/* Those that are known by name alone, by way of one that led to a node. */
+static bool is_wanted(const struct census *c, const struct census_node *n)
+{
+	return n->is_addressed || census_is_member(c, n->name) || (c->also && !strcmp(n->name, c->also));
+}
+
+/* True if a wanted node has not replied yet. */
+static bool awaits_reply(const struct census *c)
+{
+	for (size_t i = 0; i < c->nodes; i++)
+		if (!c->node[i].status && is_wanted(c, &c->node[i]))
+			return true;
+	return false;
+}
+
+/* Sends a request to each node that is known by name alone.  Moves the deadline if there is one. */
+static bool ask_new_nodes(struct census *c, struct client *by, uint64_t *deadline_ns, uint64_t *also_id)
+{
+	for (struct census_node *n = c->node; n < c->node + c->nodes; n++) {
+		if (n->status || n->is_asked)
+			continue;
+		n->is_asked = true;
+		*deadline_ns = monotonic_ns() + CENSUS_PATIENCE_NS;
+		if (!ask_member(c, by, n->name, *deadline_ns))
+			return false;
+		if (c->also && !strcmp(n->name, c->also))
+			*also_id = by->msg_id;
+	}
+	return true;
+}
+
+/* Asks the listed nodes, and those that they list in turn, by way of a client that has reached a node. */
 static void ask_others(struct census *c, struct client *by)
 {
-	uint64_t deadline_ns = monotonic_ns() + CENSUS_PATIENCE_NS, first_id = by->msg_id + 1, also_id = 0, id;
+	uint64_t deadline_ns = 0, first_id = by->msg_id + 1, also_id = 0, id;
 	struct wire_line answer;
-	size_t missing = 0;
 
-	for (size_t i = 0; i < c->nodes; i++) {
-		if (c->node[i].status)
-			continue;
-		if (!ask_member(c, by, c->node[i].name, deadline_ns))
-			return;
-		if (c->also && !strcmp(c->node[i].name, c->also))
-			also_id = by->msg_id;
-		missing++;
-	}
-	while (missing && client_hear(by, &answer, deadline_ns) == 1) {
-		size_t before = answered(c);
-
+	while (ask_new_nodes(c, by, &deadline_ns, &also_id) && awaits_reply(c) && client_hear(by, &answer, deadline_ns) == 1) {
 		if (!wire_u64(&answer.in_reply_to, &id) || id < first_id)
 			continue;
 		if (id == also_id)
 			command_need_node(c->command, &answer);
 		census_take(c, &answer);
-		missing -= answered(c) > before;
 	}
 }
 
@@ -213,39 +254,112 @@ static int by_name(const void *a, const void *b)
 	return strverscmp(((const struct census_node *)a)->name, ((const struct census_node *)b)->name);
 }
 
+/* Returns the node that this client reaches without a name, or NULL. */
+static struct census_node *ask_address(struct census *c, struct client *to)
+{
+	struct request status = { .type = "status" };
+	const struct wire_line *answer = client_try(to, &status, monotonic_ns() + CENSUS_PATIENCE_NS);
+	const struct census_node *n;
+
+	if (!answer) {
+		c->why = to->why;
+		link_close(&to->link);  /* the next time it may lead to another node */
+		return NULL;
+	}
+	c->is_router = c->allows_router && client_is_error(answer, WIRE_NOT_SUPPORTED) && !answered(c);
+	if (client_is(answer, "error") && !answered(c) && !c->is_router)
+		command_require(c->command, answer, status.type);
+	n = census_take(c, answer);
+	if (!n)
+		return NULL;
+	if (c->detects_group)
+		add_group_members(c, to, n);
+	if (!census_member(n, 0) && !c->command->to && c->clients == 1)
+		await_member(c, to);
+	return &c->node[n - c->node];
+}
+
+static bool is_any_reply(const struct wire_line *reply)
+{
+	(void)reply;
+	return true;
+}
+
+/* A router chooses another node for a client that gets error 11, as from a non-member, and for a new connection. */
+static void leave_node(struct client *via, const struct census_node *n)
+{
+	struct request read = { .type = "read", .is_final = is_any_reply };
+	const struct wire_line *reply = NULL;
+
+	request_string(&read, "key", "");
+	request_flag(&read, "probe", true);
+	if (!lists(n, n->name))
+		reply = client_try(via, &read, monotonic_ns() + CENSUS_PATIENCE_NS / 4);
+	if (!reply || !client_is_error(reply, WIRE_UNAVAILABLE))
+		link_close(&via->link);
+	buf_release(&read.members);
+}
+
+/* True if the node is not a member, or may not be one: it has no leader, and none of the nodes that it lists has replied. */
+static bool is_dead_end(const struct census *c, const struct census_node *n, size_t tried)
+{
+	if (c->alone || (c->command->to && !strcmp(c->command->to, n->name)))
+		return false;
+	if (has_leader(c))
+		return !census_is_member(c, n->name);
+	return !lists(n, n->name) || answered(c) <= tried;
+}
+
+/* Tries the other nodes at the same address until one is a member, or until one replies for the second time. */
+static void find_member(struct census *c, struct client *via, struct census_node *n)
+{
+	bool is_tried[CENSUS_NODES_MAX] = { false };
+	size_t tried = 0;
+
+	while (!is_tried[n - c->node] && is_dead_end(c, n, ++tried)) {
+		struct census_node *next;
+
+		is_tried[n - c->node] = true;
+		leave_node(via, n);
+		next = ask_address(c, via);
+		if (!next)
+			break;
+		n = next;
+		ask_others(c, via);
+	}
+	n->is_addressed = true;
+}
+
+static void drop_unwanted(struct census *c)
+{
+	for (size_t i = c->nodes; i-- > 0;) {
+		if (census_leads(&c->node[i]) || is_wanted(c, &c->node[i]))
+			continue;
+		json_decref(c->node[i].status);
+		c->node[i] = c->node[--c->nodes];
+	}
+}
+
 size_t census_ask(struct census *c)
 {
+	struct census_node **reached = must_calloc(c->clients, sizeof(struct census_node *));
 	struct client *by = NULL;       /* one that led to a node */
 
 	forget(c);
 	if (c->also)
 		add(c, c->also);
-	for (size_t i = 0; i < c->clients; i++) {
-		struct client *to = &c->client[i];
-		struct request status = { .type = "status" };
-		const struct wire_line *answer = client_try(to, &status, monotonic_ns() + CENSUS_PATIENCE_NS);
-
-		if (answer) {
-			const struct census_node *n;
-
-			c->is_router = c->allows_router && client_is_error(answer, WIRE_NOT_SUPPORTED) && !answered(c);
-			if (c->is_router)
-				return 0;
-			if (client_is(answer, "error") && !answered(c))
-				command_require(c->command, answer, status.type);
-			n = census_take(c, answer);
-			if (n && c->detects_group)
-				add_group_members(c, to, n);
-			if (n && !census_member(n, 0) && !c->command->to && c->clients == 1)
-				await_member(c, to);
-			by = by ? by : to;
-			continue;
-		}
-		c->why = to->why;
-		link_close(&to->link);  /* the next time it may lead to another node */
+	for (size_t i = 0; i < c->clients && !c->is_router; i++) {
+		reached[i] = ask_address(c, &c->client[i]);
+		if (reached[i] && !by)
+			by = &c->client[i];
 	}
 	if (by)
 		ask_others(c, by);
+	for (size_t i = 0; i < c->clients; i++)
+		if (reached[i])
+			find_member(c, &c->client[i], reached[i]);
+	free(reached);
+	drop_unwanted(c);
 	qsort(c->node, c->nodes, sizeof(c->node[0]), by_name);
 	return answered(c);
 }

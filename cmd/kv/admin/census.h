@@ -1,5 +1,8 @@
 /*
  * census: the status of every node: of those that the addresses lead to, and of those that these name as members.
+ *
+ * A request for "*" may reach a node that has left or has not joined yet.  So only a leader's list of members is trusted, and
+ * the other lists merely help to find the leader.
  */
 #ifndef KV_CENSUS_H
 #define KV_CENSUS_H
@@ -14,6 +17,8 @@ struct census_node {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	json_t *status;                 /* what is in status_ok, but type and in_reply_to; NULL: it did not answer */
 	uint64_t heard_ns;              /* when the status arrived */
+	bool is_asked;                  /* this round has sent it a request */
+	bool is_addressed;              /* an address leads to it, so it stays in the census even if it is not a member */
 };
 
 struct census {
@@ -37,7 +42,7 @@ struct census {
 void census_init(struct census *, struct command *);
 void census_release(struct census *);
 
-/* Asks all anew, as long as CENSUS_PATIENCE_NS twice at the most.  How many answered. */
+/* Asks all anew, and waits up to CENSUS_PATIENCE_NS for each reply.  Returns how many have replied. */
 size_t census_ask(struct census *);
 
 /* The same until one has answered; where none does within the timeout, the end: exit 4. */
@@ -55,6 +60,8 @@ const struct census_node *census_take(struct census *, const struct wire_line *)
 const struct census_node *census_find(const struct census *, const char *name);
 /* Returns the i-th of the voters and learners that the node lists, or NULL. */
 const char *census_member(const struct census_node *, size_t i);
+/* False if a leader has replied, and no leader lists this name. */
+bool census_is_member(const struct census *, const char *name);
 /* A leader outranks the other nodes.  Otherwise, as between a leader and a deposed one, the commit index decides. */
 bool census_outranks(const struct census_node *, const struct census_node *);
 

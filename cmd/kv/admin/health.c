@@ -119,6 +119,8 @@ static void take(struct health *h, const struct wire_line *reply)
 	if (n && (!h->view || n == h->view || census_outranks(n, h->view))) {
 		if (n != h->view || !h->settled)
 			h->target = census_number(n, "commit_index");
+		/* The former view may have been that of a removed node, which lists only nodes that have left. */
+		h->hidden &= n == h->view;
 		h->view = n;
 		h->settled = h->written;
 		h->machine = json_object_get(n->status, "machine_commands");
@@ -132,6 +134,8 @@ static void take(struct health *h, const struct wire_line *reply)
 		h->read = true;
 	} else if (client_error(reply, &code, h->why)) {
 		h->reason = wire_reason_of(reply);
+		/* After this error a router chooses another node for the connection. */
+		h->probed &= h->reason != REASON_NOT_MEMBER;
 		h->is_router = is_read ? code == WIRE_ABORT : !is_write && !h->command->to && command_exit(code) == EXIT_USAGE;
 		if (h->is_router)
 			return;
@@ -267,7 +271,7 @@ static bool report_repair(const struct health *h, struct buf *line)
 	for (const struct census_node *n = h->all.node; n < h->all.node + h->all.nodes; n++) {
 		const char *finding = json_string_value(json_object_get(n->status, "repairing"));
 
-		if (finding) {
+		if (finding && census_is_member(&h->all, n->name)) {
 			buf_printf(line, "%s has not completed a repair: %s", n->name, finding);
 			return true;
 		}

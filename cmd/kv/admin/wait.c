@@ -53,20 +53,26 @@ static void wait_for_leader(struct command *c)
 			command_no_answer(c);
 		if (client_is(answer, "status_ok") && client_field(answer, "leader").kind == WIRE_STRING)
 			return;
+		link_close(&c->client.link);    /* this node may not be a member, and a new connection may lead to another */
 	} while (pause_before(deadline_ns));
 	die_without_leader(c);
 }
 
 /* --- Caught up --- */
 
-/* What is committed, as far as a leader is among those that answered: else false. */
+static bool awaits_commit(const struct census_node *n)
+{
+	return json_is_true(json_object_get(n->status, "awaits_commit"));
+}
+
+/* Finds the commit index.  Returns false unless a leader has replied that has committed the entries of its predecessors. */
 static bool committed(const struct census *all, json_int_t *index)
 {
 	bool led = false;
 
 	*index = 0;
 	for (size_t i = 0; i < all->nodes; i++) {
-		led = led || census_leads(&all->node[i]);
+		led = led || (census_leads(&all->node[i]) && !awaits_commit(&all->node[i]));
 		if (census_number(&all->node[i], "commit_index") > *index)
 			*index = census_number(&all->node[i], "commit_index");
 	}
@@ -83,20 +89,6 @@ static bool is_rejoining(const struct census_node *n)
 	return json_is_true(json_object_get(n->status, "rejoining"));
 }
 
-/* Returns the first node that has not applied up to the index, still waits to become a voter or is rejoining, or NULL. */
-static const struct census_node *behind(const struct census *all, json_int_t index, const char *name)
-{
-	for (size_t i = 0; i < all->nodes; i++) {
-		const struct census_node *n = &all->node[i];
-
-		if (name && strcmp(n->name, name) != 0)
-			continue;
-		if (!n->status || census_number(n, "last_applied") < index || awaits_vote(n) || is_rejoining(n))
-			return n;
-	}
-	return NULL;
-}
-
 static bool is_outsider(const struct census *all, const char *name)
 {
 	const json_t *outsider;
@@ -107,6 +99,28 @@ static bool is_outsider(const struct census *all, const char *name)
 			if (json_is_string(outsider) && !strcmp(json_string_value(outsider), name))
 				return true;
 	return false;
+}
+
+/* A non-member counts if --to names it, or if an address leads to it and it was started as a member. */
+static bool is_awaited(const struct census *all, const struct census_node *n)
+{
+	const char *to = all->command->to;
+
+	return census_is_member(all, n->name) || (to && !strcmp(to, n->name)) || (n->is_addressed && is_outsider(all, n->name));
+}
+
+/* Returns the first node that has not applied up to the index, still waits to become a voter or is rejoining, or NULL. */
+static const struct census_node *behind(const struct census *all, json_int_t index, const char *name)
+{
+	for (size_t i = 0; i < all->nodes; i++) {
+		const struct census_node *n = &all->node[i];
+
+		if (name ? strcmp(n->name, name) != 0 : !is_awaited(all, n))
+			continue;
+		if (!n->status || census_number(n, "last_applied") < index || awaits_vote(n) || is_rejoining(n))
+			return n;
+	}
+	return NULL;
 }
 
 __attribute__((noreturn))
@@ -126,7 +140,7 @@ static void give_up(const struct census *all, const struct census_node *n, json_
 	const struct command *c = all->command;
 	struct buf cause = { 0 };
 
-	if (is_outsider(all, n->name))
+	if (is_outsider(all, n->name) || (n->status && !census_is_member(all, n->name)))
 		refuse_outsider(c, n->name);
 	if (!n->status) {
 		command_explain_silence(c, NULL, &cause);
@@ -140,6 +154,15 @@ static void give_up(const struct census *all, const struct census_node *n, json_
 		die(EXIT_SYSTEM, "'%s' has caught up, but has not completed its rejoin after %s", n->name, c->timeout);
 	die(EXIT_SYSTEM, "'%s' has caught up, but cannot vote after %s: a quorum of the other voters must admit it",
 	    n->name, c->timeout);
+}
+
+__attribute__((noreturn))
+static void die_without_commit_index(const struct census *all)
+{
+	for (size_t i = 0; i < all->nodes; i++)
+		if (awaits_commit(&all->node[i]))
+			die(EXIT_SYSTEM, "leader '%s' has not committed its log after %s", all->node[i].name, all->command->timeout);
+	die_without_leader(all->command);
 }
 
 static void wait_caught_up(struct command *c, const char *name)
@@ -157,7 +180,7 @@ static void wait_caught_up(struct command *c, const char *name)
 		if (committed(&all, &index))
 			break;
 		if (!pause_before(deadline_ns))
-			die_without_leader(c);
+			die_without_commit_index(&all);
 	}
 	while ((last = behind(&all, index, name))) {
 		if (!pause_before(deadline_ns) || monotonic_ns() >= deadline_ns)

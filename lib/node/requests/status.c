@@ -65,6 +65,8 @@ static void add_protocol(const struct requests *r, json_t *status)
 	json_object_set_new(status, "learners", members_names(&standing.members, false));
 	if (standing.more)
 		json_object_update(status, standing.more);
+	if (standing.role == IS_LEADER && standing.commit < r->view->inherited)
+		json_object_set_new(status, "awaits_commit", json_true());
 	if (standing.role == IS_LEADER)
 		json_object_set_new(status, "followers", followers(r, &standing));
 	json_decref(standing.own);
