@@ -70,6 +70,17 @@ add_joiner() {
 	finds_members 'n2 n3' n2
 }
 
+@test "kv ignores a removed node and a joiner at a hub" {
+	script <<-'.'
+		start
+		for id in n1 n2 n3; do hub_node "--id $id --nodes n1,n2,n3"; done
+		hub_node '--id n4 --join'
+		kv wait caught-up && kv leave n3 && sleep 3 && kv put a b
+		for _ in 1 2 3 4; do kv wait caught-up && kv status | jq -rs 'map(.id) | join(",")'; done | uniq -c
+	.
+	assert_output --regexp '^ *4 n1,n2$'
+}
+
 @test "wait leader finds the leader of a --machine cluster beside a node that has not joined yet" {
 	script <<-'.'
 		start -n 3 -- $NODE --data {id} --machine cat

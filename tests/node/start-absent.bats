@@ -89,6 +89,16 @@ returns() {
 	returns 'n3 n4 n5' n4 --id '{id}' --nodes n3,n4,n5
 }
 
+@test "a voter returns at a hub, with the current members in --nodes" {
+	miss_changes 'n1 n2 n3' '+n4 +n5 -n1 -n2'
+	script <<-'.'
+		start
+		for id in n3 n4; do hub_node "--id $id --nodes n3,n4,n5 --data $id"; done
+		kv -t 20s get a
+	.
+	assert_output precious
+}
+
 @test "a voter that keeps its initial --nodes returns under a netfault with the current members" {
 	miss_changes 'n1 n2 n3' '+n4 +n5 -n1 -n2'
 	script <<-'.'

@@ -69,6 +69,11 @@ socket_node() {
 	socat "UNIX-LISTEN:$1.sock" "EXEC:$NODE ${2//,/\\,}" 2>>log &
 }
 
+# hub_node 'OPTIONS': a node that connects to a netfault without nodes.
+hub_node() {
+	socat UNIX-CONNECT:net,retry=50,interval=0.1 "EXEC:$NODE ${1//,/\\,},nofork" 2>>log &
+}
+
 # sockets: netfault as the router of the nodes n1, n2 and n3, which socat serves.
 sockets() {
 	start --peer n1=unix:n1.sock --peer n2=unix:n2.sock --peer n3=unix:n3.sock
