@@ -35,7 +35,9 @@ static void advise_change(struct buf *text, const struct members *current)
 {
 	buf_puts(text, "; start it with its members");
 	member_list_put(text, current);
-	buf_puts(text, ", and change them with `kv join NAME` and `kv leave NAME`");
+	buf_puts(text, ", as in `netfault -n");
+	member_list_put(text, current);
+	buf_puts(text, "`, and change them with `kv join NAME` and `kv leave NAME`");
 }
 
 static uint32_t count_common(const struct members *listed, const struct members *current)
