@@ -20,6 +20,13 @@ start() {
 	netfault --listen unix:net "$@" 2>>log &
 }
 
+# start_named 'NAME...' [NODE-OPTION...]: starts these nodes, each in the directory of its name.
+start_named() {
+	local id nodes=() options="${*:2}"
+	for id in $1; do nodes+=(-n "$id=exec $NODE --data $id ${options//\{id\}/$id}"); done
+	start "${nodes[@]}"
+}
+
 stop() {
 	local job
 	for job in $(jobs -p); do
@@ -60,6 +67,11 @@ fifo_kv() {
 # socket_node NAME 'OPTIONS': a node that socat serves at the Unix socket NAME.sock.
 socket_node() {
 	socat "UNIX-LISTEN:$1.sock" "EXEC:$NODE ${2//,/\\,}" 2>>log &
+}
+
+# hub_node 'OPTIONS': a node that connects to a netfault without nodes.
+hub_node() {
+	socat UNIX-CONNECT:net,retry=50,interval=0.1 "EXEC:$NODE ${1//,/\\,},nofork" 2>>log &
 }
 
 # sockets: netfault as the router of the nodes n1, n2 and n3, which socat serves.
