@@ -339,9 +339,9 @@ static void parse(struct setup *s, int argc, char **argv)
 	for (w = s->net.word; w->id; w++)
 		take(s, &(struct opt_state){ .given = w->is_short ? "-n" : w->flag, .argument = w->argument }, w->id);
 	net_setup_ready(&s->net);
-	net_setup_hub(&s->net);
 	s->net.options.trial.twice &= !s->net.options.virtual_time.stop;
 	s->net.options.topology.argv = o.operand < argc ? argv + o.operand : NULL;
+	net_setup_hub(&s->net);
 	if (o.operand < argc && !s->net.options.topology.nodes && opt_advice(&tool, argv[o.operand]))
 		die_usage("'%s' is not a command of netfault: %s", argv[o.operand], opt_advice(&tool, argv[o.operand]));
 }

@@ -272,9 +272,10 @@ void net_setup_listen(struct net_setup *s, const struct opt_state *o, enum acces
 void net_setup_hub(struct net_setup *s)
 {
 	struct net_options *o = &s->options;
+	const bool can_be_hub = net_is_wire(o) && !o->topology.argv && !o->lockstep && !s->workload.workload;
 
 	for (size_t i = 0; i < o->real_time.listens; i++)
-		o->topology.is_hub |= s->listen[i].access == ACCESS_ALL && net_is_wire(o) && !o->lockstep && !s->workload.workload;
+		o->topology.is_hub |= s->listen[i].access == ACCESS_ALL && can_be_hub;
 }
 
 void net_setup_relay(struct net_setup *s, const struct opt_state *o)

@@ -24,6 +24,12 @@ check() { python3 -B "$BATS_TEST_DIRNAME/log_cases.py" "$@" 3>&-; }
 	check delivers_at_end input
 }
 
+@test "without a listener, netfault waits for a reader that pauses for longer than a server would wait" {
+	netfault -n n1='seq 100000 >&2; touch logged; exec cat >/dev/null' < <(eventually test -e logged) 2>&1 |
+		{ eventually test -e logged; sleep 6; cat; } >log # sleep: longer than the 5 s that a server waits
+	assert_equal "$(grep -c '^n1: ' log)" 100000
+}
+
 @test "a command of --background does not block on a stalled log" {
 	check background_runs
 }

@@ -33,6 +33,14 @@ stop() {
 	assert_equal "$(k --to n4 get x)" 1
 }
 
+@test "a request for any node reaches the started nodes when the initial one is cut off" {
+	start -n 1 --listen unix:net -- "$store" --data '{id}'
+	k put x 1
+	for id in n2 n3; do k net start $id && k join $id; done
+	k net isolate n1
+	k put x 2
+}
+
 @test "a started node is not an initial member, and has the faults of a local node, also beside a peer" {
 	start -n 1 --peer p=unix:absent --listen unix:net -- sh -c "$keeper"
 	k net start n2

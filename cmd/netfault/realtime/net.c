@@ -277,6 +277,9 @@ enum exit_status net_run(const struct net_options *options)
 	status = n->run.status;
 	sig = n->run.signal;
 	free(n);
+	/* Without a listener, netfault is a command, and its reader may be a pager. */
+	if (!sig && !options->real_time.listens)
+		log_queue_drain();
 	log_queue_close();
 	if (over->judge)
 		status = over->judge(over->what, NULL, status);

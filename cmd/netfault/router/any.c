@@ -15,14 +15,14 @@ static bool declines(const char *line, size_t len, const char *dest_end)
 	return wire_line_number(WIRE_NAMES("code"), &parsed) == WIRE_UNAVAILABLE;
 }
 
-/* Returns `p` or another running node. A node outside --members may not have joined yet, so it is a last resort. */
+/* Returns `p` or another running node. A node that may not have joined yet is a last resort. */
 static struct router_end *one_of(struct router_group *g, struct router_end *p)
 {
 	size_t count = g->count;
 
 	if (!count)
 		return p;
-	for (size_t i = 0; i < 2 * count && !(p && p->up && (!p->outside || i >= count)); i++)
+	for (size_t i = 0; i < 2 * count && !(p && p->up && (!p->outside || p->has_peers || i >= count)); i++)
 		p = g->node[g->next++ % count];
 	return p;
 }

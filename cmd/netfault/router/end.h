@@ -70,6 +70,7 @@ struct router_end {
 	struct router_group *stands_for;        /* those nodes, if they are local */
 	struct router_group *in;        /* NULL: the end is a group itself */
 	bool outside;                   /* --members does not list it */
+	bool has_peers;                 /* it has sent a line to another node, which a node that waits to join does not */
 	bool warned_partial;            /* its missing final newline has been reported */
 	bool echoes;                    /* it has returned a line that it received */
 

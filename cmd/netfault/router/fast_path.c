@@ -45,6 +45,8 @@ static struct router_end *resolve_dest(struct router *r, struct router_end *from
 	last->group = to && to->is_group ? to : NULL;
 	if (last->group)
 		return any_serving(to);
+	if (to)
+		path_note_peer(from, to);
 	if (!to && path_is_for_any_node(&r->ends, from, dest))
 		return path_any_node(&r->admission, from, line, len);
 	if (to && to->up)

@@ -67,6 +67,12 @@ static inline bool path_is_from_network(struct wire_text src)
 	return wire_text_is(src, "net");
 }
 
+static inline void path_note_peer(struct router_end *from, const struct router_end *to)
+{
+	if (from && to->in && to != from)
+		from->has_peers = true;
+}
+
 static inline void path_note_reply(struct router_end *client, struct router_end *by, const char *line, size_t len,
 				   const char *dest_end)
 {

@@ -78,6 +78,7 @@ static bool deliver(struct router *r, struct traffic_link *link, struct wire_tex
 			traffic_undelivered(r->traffic, r->run->now_ns, link, "nobody");
 		return false;
 	}
+	path_note_peer(from, to);
 	if (to->alias.tag)
 		to = alias_recipient(&r->aliases, to, dest, line, len);
 	is_delivered = deliver_line(&r->delivery, link, to, from, line, len) == ROUTER_DELIVERED;

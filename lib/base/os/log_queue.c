@@ -186,6 +186,14 @@ int log_queue_flush(void)
 	return queue.bytes ? retry_ms : -1;
 }
 
+void log_queue_drain(void)
+{
+	if (!lock())
+		return;
+	drain(UINT64_MAX);
+	pthread_mutex_unlock(&queue.lock);
+}
+
 void log_queue_close(void)
 {
 	if (!lock())

@@ -17,6 +17,9 @@ bool log_queue_open(void);
 /* Writes what stderr accepts now.  Returns the milliseconds until the next call is due, or -1 if the queue is empty. */
 int log_queue_flush(void);
 
+/* Writes the queue, however long that takes. */
+void log_queue_drain(void);
+
 /*
  * Writes the queue, but gives up if stderr accepts nothing for some seconds.  Later lines block, as without a queue.
  * exit calls this function.  Call it before raising a fatal signal.
