@@ -106,3 +106,10 @@ start_three() {
 	kill -TERM "${!leader}"
 	reap "${!leader}"
 }
+
+@test "a node on a socket replies to a request that an incomplete line follows" {
+	mkfifo requests
+	group "socat - EXEC:'$store --id n1 --nodes n1 --volatile' <>requests >replies"
+	printf '%s\n{"src":' "$(message c1 n1 status '"msg_id":1')" >requests
+	eventually grep status_ok replies
+}
