@@ -11,6 +11,7 @@
 #include "lib/node/turn.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -45,6 +46,27 @@ static void say_idle(struct node *n, const struct burst *burst)
 	turn_drain_output(n);
 }
 
+static void end_input(int sig)
+{
+	const int saved = errno;
+
+	(void)sig;
+	dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
+	errno = saved;
+}
+
+/* During a poll of the members, SIGTERM ends the input, so that the node reports its wrong list instead of dying silently. */
+static void follow_member_poll(const struct node *n)
+{
+	static bool is_caught;
+	static void (*usual)(int);
+
+	if (is_caught == (n->member_poll != NULL))
+		return;
+	is_caught = !is_caught;
+	usual = signal(SIGTERM, is_caught ? end_input : usual);
+}
+
 /* Returns false if no line is left. */
 static bool handle_next_line(struct node *n, struct burst *burst)
 {
@@ -61,6 +83,7 @@ static bool handle_next_line(struct node *n, struct burst *burst)
 		line.writes = n->counters.writes - writes_before;
 	if (!burst_postpones(burst, &line))
 		settle(n);
+	follow_member_poll(n);
 	say_idle(n, burst);
 	return true;
 }

@@ -120,7 +120,8 @@ int node_run(const struct node_options *options)
 	}
 	if (node.damaged && !node.signal)
 		damaged_give_up(&node);
-	if (node.member_poll && !node.signal)
+	/* Also after a signal, or a short run with a wrong list would seem to succeed. */
+	if (node.member_poll)
 		member_poll_give_up(&node);
 	if (node.output_closed)
 		die_of_closed_output(&node);

@@ -148,6 +148,15 @@ refused() {
 	assert_output --partial 'start it with its members n1,n2,n3,n4,n5'
 }
 
+@test "a wrong list fails a run whose input ends before the poll does" {
+	script <<<'seed 3'
+	for options in '' '--lockstep --seed 1'; do
+		# shellcheck disable=SC2086 # several words
+		run -1 netfault $options -n 7 -- "$NODE" --data '{id}' </dev/null
+		assert_output --partial 'was created with the members'
+	done
+}
+
 @test "a list with empty nodes in place of the members is refused" {
 	script <<<'seed 3'
 	refused 'n1 n4 n5'
