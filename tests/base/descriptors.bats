@@ -60,3 +60,13 @@ alone=(--id n1 --nodes n1 --volatile --quiet --seed 1)
 	run -0 timeout "$patience" raft-node "${alone[@]}" <&5
 	assert_output --partial write_ok
 }
+
+@test "a node keeps the terminal whose master is its input and output" {
+	timeout "$patience" socat PTY,link=terminal,raw,echo=0 EXEC:"raft-node ${alone[*]}",nofork 3>&- &
+	eventually test -e terminal
+	exec 5<>terminal
+	echo "$request" >&5
+	read -r -t "$patience" reply <&5
+	kill $!
+	assert_regex "$reply" write_ok
+}

@@ -9,8 +9,17 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+/* Opening /dev/ptmx again would create another terminal. */
+static bool is_terminal_master(int fd)
+{
+	unsigned number;
+
+	return !ioctl(fd, TIOCGPTN, &number);
+}
 
 int own_reopen(int fd, int access)
 {
@@ -20,7 +29,8 @@ int own_reopen(int fd, int access)
 	char path[32];
 	int own;
 
-	if (fstat(fd, &st) || !(S_ISFIFO(st.st_mode) || isatty(fd)) || (allowed != access && allowed != O_RDWR))
+	if (fstat(fd, &st) || !(S_ISFIFO(st.st_mode) || (isatty(fd) && !is_terminal_master(fd))) ||
+	    (allowed != access && allowed != O_RDWR))
 		return -1;
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	own = open(path, access | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
