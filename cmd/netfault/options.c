@@ -127,8 +127,11 @@ static void add_named_nodes(struct net_setup *s, const struct opt_state *o)
 
 	if (!strchr(rest, ',') && !isalpha((unsigned char)*rest))
 		die_usage("%s '%s': must be a count, NAME,NAME,... or NAME=COMMAND", o->given, o->argument);
-	for (const char *name; (name = strsep(&rest, ","));)
+	for (const char *name; (name = strsep(&rest, ","));) {
+		if (net_id_wrong(name))
+			die_usage("%s '%s': '%s': %s", o->given, o->argument, name, net_id_wrong(name));
 		add_node(s, o, new_name(s, o, name, strlen(name)), NULL);
+	}
 }
 
 /* COUNT, NAME,NAME,... or NAME=COMMAND. */
@@ -332,7 +335,7 @@ static void check_commands(const struct net_setup *s)
 	if (plain && !s->options.topology.argv && s->options.topology.groups)
 		die_usage("--group: the nodes have no command: add -- COMMAND");
 	if (plain && !s->options.topology.argv)
-		die_usage("-n %zu: the nodes have no command: add -- COMMAND", plain);
+		die_usage("-n: the nodes have no command: add -- COMMAND");
 	if (!plain && s->options.topology.argv)
 		die_usage("'%s': a COMMAND is for -n COUNT", s->options.topology.argv[0]);
 }

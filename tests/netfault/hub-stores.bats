@@ -79,14 +79,34 @@ start_three() {
 	first=$n1
 	attach n1 --nodes 'n1\,n2\,n3' --data other
 	reap "$n1"
+	assert_equal "$status" 2
 	grep 'already connected' n1.log
 	refute gone "$first"
 	assert_equal "$(k --to n1 get x)" 1
 }
 
+@test "a request for any node avoids a node that has not joined" {
+	start_three
+	k put x 1
+	k wait caught-up
+	attach n4 --join
+	eventually grep "'n4' has connected" err
+	for _ in {1..8}; do assert_equal "$(k get --stale x)" 1; done
+}
+
+@test "a hub serves as the remote group of another netfault, which stays a client" {
+	start_three
+	far --listen unix:front --group g=unix:bus
+	sleep 0.3 # sleep: the probe is due, and has no visible effect
+	k -s unix:front --to g put x 1
+	assert_equal "$(<far-err)" ''
+	assert_equal "$(k net nodes | xargs)" 'n1 n2 n3'
+}
+
 @test "a node behind a terminal applies a request once" {
-	start --listen unix:bus
-	for id in n2 n3; do attach $id; done
+	start_three
+	kill "$n1"
+	reap "$n1"
 	back socat UNIX-CONNECT:bus,retry=600,interval=0.1 EXEC:"$store --id n1 --nodes n1\\,n2\\,n3",pty 2>n1.log
 	eventually grep -q 'echoes its input' err
 	assert_equal "$(k --to n2 add x 1)" 1

@@ -41,6 +41,29 @@ stop() {
 	k put x 2
 }
 
+@test "a new client's request for any node avoids a started node, also after it has joined and left" {
+	start -n 1 --listen unix:net -- "$store" --data '{id}'
+	k net start n2
+	k join n2
+	k leave n2
+	k put x 1
+	for _ in 1 2 3 4; do assert_equal "$(k get --stale x)" 1; done
+}
+
+@test "a started node joins a cluster whose command restores a backup" {
+	start -n 1 --listen unix:net -- "$store" --data old
+	k put x 1
+	k backup saved
+	stop
+	for _ in 1 2; do
+		start -n 1 --listen unix:net -- "$store" --data '{id}' --restore saved
+		k net start n2
+		k join n2
+		assert_equal "$(k --to n2 get x)" 1
+		stop
+	done
+}
+
 @test "a started node is not an initial member, and has the faults of a local node, also beside a peer" {
 	start -n 1 --peer p=unix:absent --listen unix:net -- sh -c "$keeper"
 	k net start n2
@@ -106,7 +129,7 @@ refuses() {
 @test "-n takes one name or several, but not a mistyped count" {
 	run -0 netfault -n b,a -n c -- sh -c "$keeper" </dev/null
 	grep '"node_id":"a","node_ids":\["b","a","c"\]' seen-a
-	for nodes in 3x -1 a,a a,,b a,net; do
+	for nodes in 3x -1 a,a a,,b a,net a,.. a,-b; do
 		run -2 netfault -n "$nodes" -- true
 	done
 }

@@ -139,6 +139,19 @@ from_a() {
 	assert_receives "$a" "$(message c1 a ping)"
 }
 
+@test "a node that has replaced another gets its own probe before a further rival can replace it" {
+	hub
+	declare_node a
+	for _ in 1 2; do
+		open rival
+		message a net hello >&"$rival"
+		cat <&"$rival" >>received 3>&- &
+		pids+=($!)
+	done
+	eventually grep -q '"type":"error"' received
+	assert_equal "$(jq -r .body.type received | tail -n 2 | xargs)" 'status error'
+}
+
 @test "an invalid name, the name of a service and an echo are refused with their causes" {
 	hub --service lin-kv
 	for case in 'a/b:has letters, digits' 'lin-kv:a service has that name'; do

@@ -281,7 +281,6 @@ static const char *obstacle_to_growth(const struct net_options *o)
 	return net_can_grow(o) ? NULL : "no node can be added beside --tcp or the nodes of --group";
 }
 
-/* The name replaces {id} in the command, where it must become neither an option nor another directory. */
 static const char *start_node(struct requests *r, const struct wire_value *value, enum wire_code *code)
 {
 	const char *why = obstacle_to_growth(r->run->options);
@@ -294,7 +293,7 @@ static const char *start_node(struct requests *r, const struct wire_value *value
 	*code = WIRE_MALFORMED;
 	if (!wire_string(&value[NODE], name, WIRE_NAME_BYTES_MAX))
 		return "node has to be a name";
-	why = *name == '.' || *name == '-' ? "the name of a new node cannot start with . or -" : wire_name_wrong(name);
+	why = net_id_wrong(name);
 	if (why)
 		return why;
 	*code = WIRE_PRECONDITION;

@@ -4,6 +4,12 @@
 
 #include <sys/resource.h>
 
+/* The name must become neither an option nor another directory. */
+const char *net_id_wrong(const char *name)
+{
+	return *name == '.' || *name == '-' ? "this name cannot start with . or -" : wire_name_wrong(name);
+}
+
 bool net_is_member(const struct net_options *o, const char *name)
 {
 	size_t len = strlen(name);

@@ -27,7 +27,7 @@ enum {
 /* In --relay and --background. */
 #define NET_CLIENT_PLACEHOLDER "{client}"
 
-#define NET_NEEDS_PROCESS "this fault needs the node's process, which a hub does not have: signal the process yourself, or use isolate"
+#define NET_NEEDS_PROCESS "this fault needs the node's process, which a hub does not have: kill, stop or start it yourself, or use isolate"
 
 struct net_node {
 	char *name;
@@ -216,6 +216,8 @@ static inline uint64_t least(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
+/* Returns why the name cannot replace {id} in the common command, or NULL. */
+const char *net_id_wrong(const char *name);
 /* Does init name this node (--members)? */
 bool net_is_member(const struct net_options *, const char *name);
 /* True if the nodes and peers are all that a partition can separate.  A filter and a proxy have other ends. */

@@ -15,16 +15,33 @@ static bool declines(const char *line, size_t len, const char *dest_end)
 	return wire_line_number(WIRE_NAMES("code"), &parsed) == WIRE_UNAVAILABLE;
 }
 
-/* Returns `p` or another running node. A node that may not have joined yet is a last resort. */
-static struct router_end *one_of(struct router_group *g, struct router_end *p)
-{
-	size_t count = g->count;
+/* How likely a node is to be a member.  The nodes of a hub are peers, and have no list of initial members. */
+enum rank { RANK_INITIAL, RANK_JOINED, RANK_WAITING, RANK_DOWN };
 
-	if (!count)
-		return p;
-	for (size_t i = 0; i < 2 * count && !(p && p->up && (!p->outside || p->has_peers || i >= count)); i++)
-		p = g->node[g->next++ % count];
-	return p;
+static enum rank rank_of(const struct router_end *e)
+{
+	if (!e || !e->up)
+		return RANK_DOWN;
+	if (!e->outside && (e->role == ROUTER_NODE || e->has_peers))
+		return RANK_INITIAL;
+	return e->has_peers ? RANK_JOINED : RANK_WAITING;
+}
+
+/* Returns `p`, or the next node that has at least the rank `wanted`, or else the best.  It is down only if all are. */
+static struct router_end *one_of(struct router_group *g, struct router_end *p, enum rank wanted)
+{
+	struct router_end *e = p;
+
+	for (enum rank rank = wanted; rank < RANK_DOWN; rank++) {
+		if (rank_of(p) <= rank || rank_of(p) <= RANK_JOINED)
+			return p;
+		for (size_t i = 0; i < g->count; i++) {
+			e = g->node[g->next++ % g->count];
+			if (rank_of(e) <= rank)
+				return e;
+		}
+	}
+	return e;
 }
 
 struct router_end *any_serving(struct router_end *to)
@@ -33,13 +50,13 @@ struct router_end *any_serving(struct router_end *to)
 
 	if (!g)
 		return to;
-	g->serves = one_of(g, g->serves);
+	g->serves = one_of(g, g->serves, RANK_INITIAL);
 	return g->serves;
 }
 
 struct router_end *any_node(struct ends *ends, struct router_end *client)
 {
-	client->preferred = one_of(&ends->single, client->preferred);
+	client->preferred = one_of(&ends->single, client->preferred, RANK_INITIAL);
 	if (client->preferred && client->preferred->up)
 		return client->preferred;
 	if (ends->any && any_serving(ends->any)->up)
@@ -57,9 +74,9 @@ void any_examine_reply(struct router_end *client, struct router_end *by, const c
 
 	if (!declines(line, len, dest_end))
 		return;
-	/* Clients share the cursor, so the first pick may be the same node again. */
+	/* Clients share the cursor, so the first pick may be the same node again.  The initial members may all have left. */
 	for (int i = 0; i < 2 && *at == by; i++)
-		*at = one_of(by->in, NULL);
+		*at = one_of(by->in, NULL, RANK_JOINED);
 }
 
 static bool may_name_member(struct wire_text type)

@@ -27,6 +27,8 @@ const char *losses_unknown_dest(struct losses *l, struct wire_text dest)
 	l->count[left ? LOSS_LEFT : LOSS_UNKNOWN_DEST]++;
 	if (left || l->count[LOSS_UNKNOWN_DEST] > 1)
 		return NULL;
+	if (l->ends->run->options->topology.is_hub)
+		return "which has not connected yet";
 	return l->ends->unclear && wire_text_is(dest, "*") ? "which could be any of several groups"
 						      : "which is neither a node nor a client";
 }

@@ -244,6 +244,9 @@ static bool is_echo(struct router *r, struct router_end *from, const char *line,
 
 	if (!path_may_be_echo(from, dest) || end_owns(from, src))
 		return false;
+	/* A remote hub sends this probe. */
+	if (path_is_from_network(src) && wire_text_is(dest, "*"))
+		return false;
 	if (from->echoes)
 		return true;
 	from->echoes = from->role == ROUTER_PEER || (!message_parse(&parsed, line, len) && wire_text_is(parsed.type, "init"));

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { JOINERS_MAX = MEMBERS_MAX, WHY_BYTES = WIRE_NAME_BYTES_MAX + 160 };
+enum { JOINERS_MAX = MEMBERS_MAX, WHY_BYTES = WIRE_NAME_BYTES_MAX + 192 };
 
 static const uint64_t SILENCE_NS = 5 * UINT64_C(1000000000);
 
@@ -143,7 +143,7 @@ bool joiner_is_fit(struct joiners *all, const char *name, uint64_t deadline_ns, 
 		snprintf(j->why, sizeof(j->why), j->is_fit || m ?
 			 "node '%s' was not added: it stopped responding before it caught up" :
 			 "node '%s' was not added: it does not respond; "
-			 "check that it runs with --join and that each netfault has its address (kv net peer)", name);
+			 "check that it runs (kv net start, or --join at a hub) and that each netfault has its address (kv net peer)", name);
 	*why = *j->why ? j->why : NULL;
 	return j->is_fit && !*why;
 }

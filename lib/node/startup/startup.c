@@ -139,7 +139,7 @@ static void open_directory(struct node *node, const char *initial)
 	if (o->restore && node->env.is_rejoining)
 		warn("node '%s' ignores --restore, because '%s/" ASIDE_MARKER "' marks it as rejoining a cluster that exists", node->env.id,
 		     directory_path(node));
-	else if (o->restore)
+	else if (o->restore && !node->init.is_unlisted)
 		restore_directory(node, initial);
 	rc = directory_try_open(node, !initial && node->env.is_rejoining ? DIRECTORY_JOINER : initial, &report);
 	if (rc == STORE_EOTHER && o->member_count)
@@ -192,7 +192,7 @@ static bool is_unlisted(const struct node *node, const struct startup_request *r
 	for (size_t i = 0; i < request->count; i++)
 		if (!strcmp(request->members[i], request->id))
 			return false;
-	return request->from_netfault && !o->join && !o->restore;
+	return request->from_netfault && !o->join;
 }
 
 /* Only the first line from netfault can stop a node that is serving.  Any other init gets an error. */

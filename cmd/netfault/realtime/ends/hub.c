@@ -16,6 +16,7 @@ enum {
 struct hub_node {
 	struct router_end end;
 	struct client *connection;      /* NULL: it is down */
+	uint64_t connections;           /* so far */
 	char name[WIRE_NAME_BYTES_MAX + 1];
 };
 
@@ -25,7 +26,7 @@ struct hub_link {
 	struct timer *timer;            /* for a newcomer's probe, a rival's checks, or a node's stall */
 	char name[WIRE_NAME_BYTES_MAX + 1];     /* the src of its lines so far */
 	struct hub_node *node;          /* NULL for a newcomer and a rival */
-	uint64_t first_lines;           /* of a rival: the first node's count of lines at the probe */
+	uint64_t first_lines, first_connections;        /* of a rival: the first node's counts at the probe */
 	uint64_t rival_until_ms;
 };
 
@@ -105,7 +106,9 @@ static struct hub_node *add_node(struct cluster *cluster, const char *name)
 static void set_up(struct hub_node *node, struct client *c)
 {
 	node->connection = c;
+	node->connections++;
 	node->end.up = true;
+	node->end.has_peers = node->end.echoes = false;
 	c->hub->node = node;
 	free(c->port.end.label);
 	c->port.end.label = must_strdup(node->end.label);
@@ -134,7 +137,7 @@ static void check_rival(void *client)
 	struct client *c = client;
 	struct hub_node *first = find_node(ends_of(c), wire_text_of(c->hub->name));
 
-	if (!first || !first->end.up) {
+	if (!first || !first->end.up || first->connections != c->hub->first_connections) {
 		claim_name(c);
 	} else if (first->end.lines != c->hub->first_lines) {
 		dismiss(c, "a node of that name is already connected, and still replies");
@@ -162,6 +165,7 @@ static void claim_name(struct client *c)
 	} else {
 		send_probe(node->connection);
 		link->first_lines = node->end.lines;
+		link->first_connections = node->connections;
 		link->rival_until_ms = uv_now(c->port.all->loop) + RIVAL_MS;
 		timer_set(&link->timer, c->port.all->loop, RIVAL_CHECK_MS, false, check_rival, c);
 	}
