@@ -33,6 +33,8 @@ list_hosts() {
 		stop_host $name
 		start_host $name
 	done
+	run -2 control n1 net start n4
+	assert_output --partial 'no common command'
 	start_host n4 n5
 	for name in n4 n5; do control n1 join $name; done
 	for name in n1 n2; do

@@ -85,6 +85,19 @@ start_three() {
 	assert_equal "$(k --to n1 get x)" 1
 }
 
+reports_other_members() {
+	[[ $(k health) == 'unhealthy: '*'disagree on whether m2 is a member'* ]]
+}
+
+@test "kv health fails if a node was started with another list of members" {
+	[ "$store" = raft-node ] || skip 'paxos-node founds no cluster without a reply from m2'
+	start --listen unix:bus
+	for id in n1 n2; do attach $id; done
+	k put x 1
+	attach n3 --nodes 'n1\,m2\,n3'
+	eventually reports_other_members
+}
+
 @test "a request for any node avoids a node that has not joined" {
 	start_three
 	k put x 1

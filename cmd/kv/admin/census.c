@@ -75,7 +75,7 @@ const char *census_member(const struct census_node *n, size_t i)
 	return json_string_value(i < count ? json_array_get(voters, i) : json_array_get(learners, i - count));
 }
 
-static bool lists(const struct census_node *n, const char *name)
+bool census_lists(const struct census_node *n, const char *name)
 {
 	for (size_t i = 0; census_member(n, i); i++)
 		if (!strcmp(census_member(n, i), name))
@@ -94,7 +94,7 @@ static bool has_leader(const struct census *c)
 bool census_is_member(const struct census *c, const char *name)
 {
 	for (size_t i = 0; i < c->nodes; i++)
-		if (census_leads(&c->node[i]) && lists(&c->node[i], name))
+		if (census_leads(&c->node[i]) && census_lists(&c->node[i], name))
 			return true;
 	return !has_leader(c);
 }
@@ -293,7 +293,7 @@ static void leave_node(struct client *via, const struct census_node *n)
 
 	request_string(&read, "key", "");
 	request_flag(&read, "probe", true);
-	if (!lists(n, n->name))
+	if (!census_lists(n, n->name))
 		reply = client_try(via, &read, monotonic_ns() + CENSUS_PATIENCE_NS / 4);
 	if (!reply || !client_is_error(reply, WIRE_UNAVAILABLE))
 		link_close(&via->link);
@@ -307,7 +307,7 @@ static bool is_dead_end(const struct census *c, const struct census_node *n, siz
 		return false;
 	if (has_leader(c))
 		return !census_is_member(c, n->name);
-	return !lists(n, n->name) || answered(c) <= tried;
+	return !census_lists(n, n->name) || answered(c) <= tried;
 }
 
 /* Tries the other nodes at the same address until one is a member, or until one replies for the second time. */

@@ -60,6 +60,7 @@ const struct census_node *census_take(struct census *, const struct wire_line *)
 const struct census_node *census_find(const struct census *, const char *name);
 /* Returns the i-th of the voters and learners that the node lists, or NULL. */
 const char *census_member(const struct census_node *, size_t i);
+bool census_lists(const struct census_node *, const char *member);
 /* False if a leader has replied, and no leader lists this name. */
 bool census_is_member(const struct census *, const char *name);
 /* A leader outranks the other nodes.  Otherwise, as between a leader and a deposed one, the commit index decides. */

@@ -265,6 +265,43 @@ static bool report_differences(const struct health *h, struct buf *line)
 	return pairs > 0;
 }
 
+static bool has_applied_up_to(const struct census_node *n, json_int_t index)
+{
+	return census_number(n, "last_index") == index && census_number(n, "last_applied") == index;
+}
+
+/* Returns a member that only the first of the two nodes lists, or NULL. */
+static const char *extra_member(const struct census_node *n, const struct census_node *other)
+{
+	for (size_t i = 0; census_member(n, i); i++)
+		if (!census_lists(other, census_member(n, i)))
+			return census_member(n, i);
+	return NULL;
+}
+
+/* The initial members are not in the log, so nodes with equal logs disagree if they were started with different lists. */
+static bool report_other_members(const struct health *h, struct buf *line)
+{
+	const json_int_t index = h->healthy ? census_number(h->view, "last_index") : 0;
+
+	if (index <= 0 || h->hidden || !has_applied_up_to(h->view, index))
+		return false;
+	for (const struct census_node *n = h->all.node; n < h->all.node + h->all.nodes; n++) {
+		const char *name;
+
+		if (!n->status || !census_lists(h->view, n->name) || !has_applied_up_to(n, index))
+			continue;
+		name = extra_member(n, h->view);
+		name = name ? name : extra_member(h->view, n);
+		if (name) {
+			buf_printf(line, "%s and %s disagree on whether %s is a member: they were started with different lists",
+				   n->name, h->view->name, name);
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Describes the first node whose repair is pending.  False: there is none. */
 static bool report_repair(const struct health *h, struct buf *line)
 {
@@ -313,8 +350,9 @@ static json_t *report(const struct health *h, struct buf *line)
 	const struct command *c = h->command;
 	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : NULL;
 	const char *why = *h->why || h->view ? h->why : h->current->why;
-	bool has_defect = report_differences(h, line) || report_repair(h, line) || report_exhausted_leases(h, line) ||
-			  report_refused_clients(h, line) || (h->healthy && health_hosts_find_defect(&h->all, h->view, line));
+	bool has_defect = report_differences(h, line) || report_repair(h, line) || report_other_members(h, line) ||
+			  report_exhausted_leases(h, line) || report_refused_clients(h, line) ||
+			  (h->healthy && health_hosts_find_defect(&h->all, h->view, line));
 	bool healthy = h->healthy && !has_defect;
 	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
 
