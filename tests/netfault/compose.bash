@@ -18,6 +18,12 @@ teardown() {
 	network_teardown
 }
 
+store=${NODE:-raft-node}
+
+k() {
+	kv -t "${patience}s" "$@"
+}
+
 # back COMMAND...: a process of the test in the background.
 back() {
 	"$@" 3>&- 5>&- 7>&- 8<&- &

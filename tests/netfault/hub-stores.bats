@@ -7,11 +7,6 @@
 load compose.bash
 
 export FAULTLINE_SERVER=unix:bus
-store=${NODE:-raft-node}
-
-k() {
-	kv -t "${patience}s" "$@"
-}
 
 # attach NAME [OPTION...]: connects a node, whose pid is then in the variable NAME.
 attach() {

@@ -7,11 +7,6 @@
 load compose.bash
 
 export FAULTLINE_SERVER=unix:net
-store=${NODE:-raft-node}
-
-k() {
-	kv -t "${patience}s" "$@"
-}
 
 stop() {
 	kill -TERM "$pid"

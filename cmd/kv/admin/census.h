@@ -42,7 +42,7 @@ struct census {
 void census_init(struct census *, struct command *);
 void census_release(struct census *);
 
-/* Asks all anew, and waits up to CENSUS_PATIENCE_NS for each reply.  Returns how many have replied. */
+/* Requests the status of every node again, and waits up to CENSUS_PATIENCE_NS for each.  Returns the number of replies. */
 size_t census_ask(struct census *);
 
 /* The same until one has answered; where none does within the timeout, the end: exit 4. */

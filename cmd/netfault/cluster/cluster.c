@@ -135,13 +135,6 @@ void cluster_node_exited(struct cluster *c, struct member *m, int status, bool r
 		trace_death(network_trace(&c->network), c->run->now_ns, m->end->name, status, requested);
 }
 
-void cluster_trace_peer(struct cluster *c, const char *name)
-{
-	run_update_clock(c->run);
-	if (c->network.trace)
-		trace_peer(network_trace(&c->network), c->run->now_ns, name, false);
-}
-
 static void send_peer_down(struct cluster *c, struct router_end *to, const char *name)
 {
 	struct buf *line = deliver_begin(&c->router.delivery, "net", wire_text_of(to->name));
@@ -158,14 +151,14 @@ static void send_peer_down(struct cluster *c, struct router_end *to, const char 
 void cluster_announce_down(struct cluster *c, const struct router_end *gone)
 {
 	const struct ends *ends = &c->router.ends;
-	const bool is_witness = gone->role == ROUTER_NODE || c->run->options->topology.is_hub;
+	const bool notifies_peers = gone->role == ROUTER_NODE || c->run->options->topology.is_hub;
 
 	if (c->run->options->cluster.no_hints || !gone->in)
 		return;
 	for (size_t i = 0; i < ends->nodes; i++) {
 		struct router_end *e = ends->listed[i];
 
-		if (e->up && e != gone && e->in == gone->in && (e->role == ROUTER_NODE || is_witness))
+		if (e->up && e != gone && e->in == gone->in && (e->role == ROUTER_NODE || notifies_peers))
 			send_peer_down(c, e, gone->name);
 	}
 }

@@ -39,8 +39,6 @@ void cluster_close(struct cluster *);
 /* Call when a node's process has started, and when it has exited, with the status of waitpid. */
 void cluster_node_started(struct cluster *, struct member *);
 void cluster_node_exited(struct cluster *, struct member *, int status, bool requested);
-/* Records in the trace that a node was added during the run. */
-void cluster_trace_peer(struct cluster *, const char *name);
 /* Sends peer_down {node} to the local nodes of the end's group.  If the end is local, or in a hub, the peers get it too. */
 void cluster_announce_down(struct cluster *, const struct router_end *);
 /*

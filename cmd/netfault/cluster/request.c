@@ -235,11 +235,9 @@ static const char *set_peer(struct requests *r, const struct net_peer *is, enum 
 	if (was && was->role == ROUTER_CLIENT)
 		was = NULL;             /* it sent lines before it was added as a peer */
 	why = r->engine->set_peer(r->engine->owner, is);
-	if (why || !r->network->trace || !was == !is->address)
-		return why;
-	run_update_clock(r->run);
-	trace_peer(network_trace(r->network), r->run->now_ns, is->name, !is->address);
-	return NULL;
+	if (!why && !was != !is->address)
+		ends_trace_change(r->ends, is->name, !is->address);
+	return why;
 }
 
 static const char *read_peer(struct requests *r, const struct wire_line *line, const struct wire_value *value,

@@ -19,7 +19,7 @@
 
 enum { SIBLINGS_CHECK_MS = 250 };
 
-/* Call for each node in real time, before any of them starts. */
+/* Call for each node in real time, before any of them starts, or before a later node's own start. */
 void siblings_inspect(struct member *);
 /* Call when a node's process has started.  Appends fields to its init, if it needs them before its first step. */
 void siblings_start(const struct members *, struct member *, struct buf *init);

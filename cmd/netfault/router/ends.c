@@ -173,6 +173,14 @@ bool ends_add_peer(struct ends *ends, struct router_end *e)
 	return true;
 }
 
+void ends_trace_change(const struct ends *ends, const char *name, bool is_removed)
+{
+	if (!ends->network->trace)
+		return;
+	run_update_clock(ends->run);
+	trace_peer(network_trace(ends->network), ends->run->now_ns, name, is_removed);
+}
+
 void ends_keep_own_name(struct ends *ends, struct router_end *e)
 {
 	names_forget(&ends->names, e, 0);

@@ -59,6 +59,8 @@ __attribute__((warn_unused_result))
 bool ends_add_peer(struct ends *, struct router_end *);
 /* The caller frees the label.  If the peer sends more lines, the caller must call names_forget before freeing it. */
 void ends_remove_peer(struct ends *, struct router_end *);
+/* Records in the trace that a node or a peer was added or removed during the run. */
+void ends_trace_change(const struct ends *, const char *name, bool is_removed);
 /* Call when a peer is down, because the clients behind it may move to another host. */
 void ends_keep_own_name(struct ends *, struct router_end *);
 /* Returns false if there are too many names. */

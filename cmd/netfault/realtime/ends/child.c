@@ -404,7 +404,7 @@ int children_add(struct children *all, char *name)
 	struct child *c = add_child(all, &(struct net_node){ .name = name });
 	int why;
 
-	cluster_trace_peer(all->cluster, name);
+	ends_trace_change(&all->cluster->router.ends, name, false);
 	why = start_process(c);
 	if (why)
 		exit_report_start_error(c->member, why);

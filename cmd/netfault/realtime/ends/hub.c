@@ -88,18 +88,18 @@ static enum router_loss put_to_node(struct router_end *to, struct router_end *fr
 }
 
 /* Returns NULL if there are too many nodes or names. */
-static struct hub_node *add_node(struct cluster *cluster, const char *name)
+static struct hub_node *add_node(struct ends *ends, const char *name)
 {
 	static const struct end_ops ops = { .put = put_to_node };
 	struct hub_node *node = must_calloc(1, sizeof(*node));
 
 	snprintf(node->name, sizeof(node->name), "%s", name);
 	node->end = (struct router_end){ .ops = &ops, .role = ROUTER_PEER, .name = node->name };
-	if (cluster->router.ends.nodes == NET_PEERS_MAX || !ends_add_peer(&cluster->router.ends, &node->end)) {
+	if (ends->nodes == NET_PEERS_MAX || !ends_add_peer(ends, &node->end)) {
 		free(node);
 		return NULL;
 	}
-	cluster_trace_peer(cluster, name);
+	ends_trace_change(ends, name, false);
 	return node;
 }
 
@@ -157,7 +157,7 @@ static void claim_name(struct client *c)
 	struct hub_node *node = find_node(ends_of(c), wire_text_of(link->name));
 
 	if (!node)
-		node = add_node(c->all->cluster, link->name);
+		node = add_node(ends_of(c), link->name);
 	if (!node) {
 		dismiss(c, "the hub is full: remove former nodes with 'kv net forget'");
 	} else if (!node->end.up) {
