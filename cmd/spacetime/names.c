@@ -79,10 +79,16 @@ void names_note(struct spacetime *s, struct wire_text t)
 
 void names_node(struct spacetime *s, struct wire_text t)
 {
+	const struct known_name *known = find(&s->names, t);
 	int order = order_of(s, t);
 
-	if (!find(&s->names, t))
+	if (!known) {
 		remember(s, t, order < 0 ? NULL : new_lane(s, t, LANE_NODE, order));
+	} else if (known->lane && known->lane->kind == LANE_CLIENT) {
+		/* The node of a hub gets messages before it has connected. */
+		known->lane->kind = LANE_NODE;
+		s->clients--;
+	}
 }
 
 /* Maelstrom's services: they stand behind the nodes, which ask them. */

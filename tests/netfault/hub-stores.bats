@@ -93,6 +93,19 @@ reports_other_members() {
 	eventually reports_other_members
 }
 
+@test "a diagram shows a node that got messages before it connected as a node" {
+	start --listen unix:bus --trace trace
+	for id in n1 n2; do attach $id; done
+	eventually grep -q '"dest":"n3"' trace
+	attach n3
+	k put x 1
+	k wait caught-up
+	kill -TERM "$pid"
+	end
+	# Each of the three nodes has a box above and below its line.
+	assert_equal "$(spacetime trace | grep -o "<rect class='box'" | wc -l)" 6
+}
+
 @test "a request for any node avoids a node that has not joined" {
 	start_three
 	k put x 1
