@@ -129,15 +129,3 @@ restarts_slowly() {
 @test "wait caught-up waits until a restarted cluster has committed its log" {
 	restarts_slowly 3
 }
-
-@test "status does not wait for a member after the network has replied that it is absent" {
-	script <<-'.'
-		seed 3
-		start -n n1,n2 -- $NODE --data {id}
-		kv put a b
-		before=${EPOCHREALTIME/./}
-		kv status >/dev/null 2>&1
-		echo $(((${EPOCHREALTIME/./} - before) / 500000))
-	.
-	assert_output 0
-}

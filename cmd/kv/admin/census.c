@@ -202,21 +202,23 @@ static bool is_wanted(const struct census *c, const struct census_node *n)
 static bool awaits_reply(const struct census *c)
 {
 	for (size_t i = 0; i < c->nodes; i++)
-		if (!c->node[i].status && !c->node[i].has_failed && is_wanted(c, &c->node[i]))
+		if (!c->node[i].status && is_wanted(c, &c->node[i]))
 			return true;
 	return false;
 }
 
 /* Sends a request to each node that is known by name alone.  Moves the deadline if there is one. */
-static bool ask_new_nodes(struct census *c, struct client *by, uint64_t *deadline_ns)
+static bool ask_new_nodes(struct census *c, struct client *by, uint64_t *deadline_ns, uint64_t *also_id)
 {
 	for (struct census_node *n = c->node; n < c->node + c->nodes; n++) {
-		if (n->status || n->request_id)
+		if (n->status || n->is_asked)
 			continue;
+		n->is_asked = true;
 		*deadline_ns = monotonic_ns() + CENSUS_PATIENCE_NS;
 		if (!ask_member(c, by, n->name, *deadline_ns))
 			return false;
-		n->request_id = by->msg_id;
+		if (c->also && !strcmp(n->name, c->also))
+			*also_id = by->msg_id;
 	}
 	return true;
 }
@@ -224,19 +226,14 @@ static bool ask_new_nodes(struct census *c, struct client *by, uint64_t *deadlin
 /* Asks the listed nodes, and those that they list in turn, by way of a client that has reached a node. */
 static void ask_others(struct census *c, struct client *by)
 {
-	uint64_t deadline_ns = 0, first_id = by->msg_id + 1, id;
+	uint64_t deadline_ns = 0, first_id = by->msg_id + 1, also_id = 0, id;
 	struct wire_line answer;
 
-	while (ask_new_nodes(c, by, &deadline_ns) && awaits_reply(c) && client_hear(by, &answer, deadline_ns) == 1) {
+	while (ask_new_nodes(c, by, &deadline_ns, &also_id) && awaits_reply(c) && client_hear(by, &answer, deadline_ns) == 1) {
 		if (!wire_u64(&answer.in_reply_to, &id) || id < first_id)
 			continue;
-		for (struct census_node *n = c->node; n < c->node + c->nodes; n++) {
-			if (n->request_id != id)
-				continue;
-			if (c->also && !strcmp(n->name, c->also))
-				command_need_node(c->command, &answer);
-			n->has_failed = client_is(&answer, "error");
-		}
+		if (id == also_id)
+			command_need_node(c->command, &answer);
 		census_take(c, &answer);
 	}
 }

@@ -17,8 +17,7 @@ struct census_node {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	json_t *status;                 /* what is in status_ok, but type and in_reply_to; NULL: it did not answer */
 	uint64_t heard_ns;              /* when the status arrived */
-	uint64_t request_id;            /* of this round's request, or 0 */
-	bool has_failed;                /* that request has got an error */
+	bool is_asked;                  /* this round has sent it a request */
 	bool is_addressed;              /* an address leads to it, so it stays in the census even if it is not a member */
 };
 
