@@ -335,13 +335,7 @@ check_start() {
 	# netfault passes the whole command as one argument, and Linux limits an argument to 128 KiB.
 	[ $((${#node_options} + ${#data} + 200)) -lt 131072 ] || obstacle='the options are longer than 128 KiB'
 	[ -n "$obstacle" ] || obstacle=$(run_trial) || exit
-	case $obstacle in
-	'') ;;
-	# The trial has no network, and only another member can distinguish changed members from a wrong list.
-	*'; if the members have changed while'*)
-		say "$settings: the node will start only if another host confirms the list of hosts: ${obstacle#the node cannot start: }" ;;
-	*) "$@" "$settings: $obstacle" ;;
-	esac
+	[ -z "$obstacle" ] || "$@" "$settings: $obstacle"
 }
 
 # --- Ports ----------------------------------------------------------------------------

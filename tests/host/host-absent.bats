@@ -19,7 +19,7 @@ list_hosts() {
 	grep "^host $2 " all >>"$1/host"
 }
 
-@test "a host passes check with the current hosts, catches up and votes" {
+@test "a host starts with the current hosts, catches up and votes, and check still refuses a wrong list" {
 	make_cluster n1 n2 n3 n4 n5
 	cp n1/host all
 	for name in n1 n2 n3; do list_hosts $name 'n[123]'; done
@@ -43,9 +43,12 @@ list_hosts() {
 	done
 	on_host n4 put k missed
 
-	list_hosts n3 'n[345]'
-	run -0 faultline-host -f n3/host check
-	assert_output --partial 'only if another host confirms the list'
+	# The check has no network, so it cannot distinguish the first list, which is wrong, from the second.
+	for hosts in 'n[2345]' 'n[345]'; do
+		list_hosts n3 "$hosts"
+		run -2 faultline-host -f n3/host check
+		assert_output --partial 'if the members have changed while this node was down, start it while another member is running'
+	done
 	start_host n3
 	on_host n4 wait caught-up
 	assert_equal "$(on_host n3 get --stale k)" missed

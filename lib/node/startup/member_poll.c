@@ -136,7 +136,6 @@ static bool have_all_replied(const struct member_poll *poll)
 	return true;
 }
 
-/* faultline-host looks for this text. */
 void member_poll_give_up(struct node *node)
 {
 	member_list_refuse(node, have_all_replied(node->member_poll) ? "" :
