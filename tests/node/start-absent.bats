@@ -218,3 +218,21 @@ refused() {
 	assert_output --partial 'n1 exited with status 2'
 	assert_regex "$(cat log)" 'start it with its members n1,n2,n3.*start it while another member is running'
 }
+
+@test "--supervise gives up after one wait for a list that no node confirms" {
+	script <<-'.'
+		seed 3
+		timeout 45 netfault --supervise --listen unix:net -n n1="exec $NODE --data n1" --peer n4=unix:absent --peer n5=unix:absent 2>log
+		echo $?
+		grep 'giving up' log
+	.
+	assert_output $'1\nnetfault: node \'n1\' failed to start: giving up'
+}
+
+@test "--supervise restarts another program that exits with status 2 after a long run" {
+	script <<-'.'
+		timeout 80 netfault --supervise --listen unix:net -n n1='echo x >>runs; echo hello; sleep 11; exit 2' 2>log
+		echo $? "$(wc -l <runs)"
+	.
+	assert_output --regexp '^124 [678]$'
+}

@@ -5,6 +5,7 @@
 #include "lib/base/os/spawn.h"
 #include "cmd/netfault/cluster/exits.h"
 #include "cmd/netfault/cluster/siblings.h"
+#include "cmd/netfault/cluster/store_hints.h"
 #include "cmd/netfault/evidence/words.h"
 #include "cmd/netfault/realtime/port/backpressure.h"
 
@@ -267,6 +268,12 @@ static void on_restart_due(void *owner)
 	run_fail(all->run, EXIT_NO);
 }
 
+/* A store with a wrong list of members writes lines and runs for a long time, because it first waits for the listed nodes. */
+static bool has_refused_members(const struct child *c, int status, bool replied_to_init)
+{
+	return !replied_to_init && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_USAGE && store_hints_classify(c->member) == COMMAND_STORE;
+}
+
 /*
  * Counts the failed starts in a row. A process that wrote no line has failed to start, however long it was loading.
  * So has one that reports bad data before its reply to init: a damaged node first waits for its peers.
@@ -280,6 +287,9 @@ static bool cannot_start(struct child *c, int status, bool replied_to_init)
 	bool lasted = !refused_data && (c->member->run->now_ns - c->member->started_ns) / 1000000 >= START_MS;
 	bool killed = WIFSIGNALED(status) && exit_is_expected(status);
 
+	/* It has already waited for longer than five quick starts would take. */
+	if (lasted && has_refused_members(c, status, replied_to_init))
+		return true;
 	c->has_served |= wrote && lasted;
 	if ((wrote && (lasted || killed)) || (c->has_served && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_SYSTEM))
 		c->failed_starts = 0;
@@ -302,7 +312,10 @@ static void handle_exit(struct child *c, int status)
 	cluster_node_exited(all->cluster, c->member, status, c->is_stopping);
 	if (restarts && all->run->options->real_time.supervise && cannot_start(c, status, replied_to_init)) {
 		exit_report(c->member, status, true, false);
-		warn("%s failed to start %d times in a row: giving up", c->port.end.label, FAILED_STARTS_MAX);
+		if (c->failed_starts < FAILED_STARTS_MAX)
+			warn("%s failed to start: giving up", c->port.end.label);
+		else
+			warn("%s failed to start %d times in a row: giving up", c->port.end.label, FAILED_STARTS_MAX);
 		all->run->status = EXIT_NO;
 		run_end(all->run);
 		return;
