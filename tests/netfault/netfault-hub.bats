@@ -219,6 +219,19 @@ from_a() {
 	assert_output "netfault: a fault names 'typo', but no such node has connected"
 }
 
+@test "a planned link's pattern applies to nodes that connect later, and a skipped fault is reported" {
+	printf '%s\n' '{"at":"0s","type":"link","link":"*>b*","loss":"1"}' '{"at":"0s","type":"isolate","node":"?"}' >plan
+	hub --plan plan --trace trace
+	for id in a b1 c; do declare_node $id; done
+	for id in b1 c; do from_a $id x; done
+	assert_receives "$c" "$(message a c x)"
+	kill -TERM "$pid"
+	end
+	run -0 jq -r 'select(.event == "drop") | "\(.dest) \(.why)"' trace
+	assert_output 'b1 loss'
+	grep 'planned faults skipped: 1, because too few nodes had connected' err
+}
+
 @test "--loss spares the clients of a hub, and a link that names them does not" {
 	hub --loss 1 --link 'a>b:loss=0'
 	declare_node a
@@ -255,6 +268,9 @@ has_partition() {
 	echo '{"at":"1s","type":"crash","node":"a"}' >plan
 	run -2 netfault --listen unix:bus --plan plan
 	assert_output --partial "plan:1: this fault needs the node's process"
+	netfault --trace trace -n a='exec cat >/dev/null' <<<'{"src":"c","dest":"net","body":{"type":"crash","msg_id":1,"node":"a"}}'
+	run -3 timeout "$patience" netfault --listen unix:bus --replay trace
+	assert_output --partial "its fault 1: this fault needs the node's process"
 	run -2 netfault --listen unix:bus --nemesis partition,pause
 	assert_output --partial "need the nodes' processes"
 	run -2 netfault --listen unix:bus --restart

@@ -82,9 +82,13 @@ void cluster_trim(struct cluster *c)
 	router_trim(&c->router);
 }
 
-/* A hub cannot check the names in its faults at the start. */
+/* A hub cannot check the nodes of its faults at the start.  The bats library looks for these texts. */
 static void warn_of_absent_nodes(const struct cluster *c)
 {
+	size_t skipped = fault_net_skipped(c->network.traffic->net);
+
+	if (skipped && c->run->options->topology.is_hub)
+		warn("planned faults skipped: %zu, because too few nodes had connected: plan them later, or name the nodes", skipped);
 	for (size_t i = 0; i < c->network.awaited; i++) {
 		const struct wire_text name = wire_text_of(c->network.names[i]);
 		const struct router_end *e = ends_find(&c->router.ends, name);

@@ -1,6 +1,7 @@
 /* network: see network.h */
 #include "cmd/netfault/network/network.h"
 #include "cmd/netfault/kit/failure.h"
+#include "lib/core/fault/kinds.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -103,12 +104,21 @@ static struct traffic *open_hub_traffic(struct network *r, struct traffic_option
 
 	r->awaited = t->fault.node_count;
 	t->fault.nodes_max = FAULT_NODES_MAX;
+	t->fault.late_nodes = true;
 	stand_ins = name_from_faults(r, &t->fault, FAULT_NODES_MAX, true);
 	traffic = traffic_new(t, bad, why);
 	while (traffic && t->fault.node_count > r->awaited)
 		traffic_remove_node(traffic, r->names[--t->fault.node_count]);
 	free(stand_ins);
 	return traffic;
+}
+
+static const char *explain_replay(const struct network *r, size_t bad, const char *why)
+{
+	size_t count;
+	const struct fault_order *orders = trace_replay_orders(r->replay, &count);
+
+	return r->options->topology.is_hub && bad < count && fault_is_of_node(orders[bad].kind) ? NET_NEEDS_PROCESS : why;
 }
 
 void network_open(struct network *r, const struct net_options *o, size_t bytes_max)
@@ -144,7 +154,7 @@ void network_open(struct network *r, const struct net_options *o, size_t bytes_m
 	if (!r->traffic && !why)
 		die(EXIT_SYSTEM, "no memory");
 	if (!r->traffic && r->replay)
-		die(EXIT_DATA, "%s: its fault %zu: %s", o->faults.replay, bad + 1, why);
+		die(EXIT_DATA, "%s: its fault %zu: %s", o->faults.replay, bad + 1, explain_replay(r, bad, why));
 	if (!r->traffic && bad == t.fault.order_count)
 		die(EXIT_USAGE, "%s", why);
 	if (!r->traffic)

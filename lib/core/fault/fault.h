@@ -288,6 +288,7 @@ struct fault_options {
 	uint64_t calm_ns;                       /* FAULT_ORDER_CALM then, and the plan from then on is left out; FAULT_NEVER: never */
 	bool skew;                              /* the clocks are the caller's, who can skew them */
 	bool disks;                     /* the caller can make the disks fail, and damage their files */
+	bool late_nodes;                        /* a planned LINK starts even if no node matches it yet */
 };
 
 /*
@@ -320,6 +321,8 @@ const char *fault_net_order(struct fault_net *, uint64_t now_ns, const struct fa
 void fault_net_advance(struct fault_net *, uint64_t now_ns, struct fault_out *);
 /* When something is due; FAULT_NEVER. */
 uint64_t fault_net_deadline(const struct fault_net *);
+/* The number of planned orders that were skipped because their nodes were missing. */
+size_t fault_net_skipped(const struct fault_net *);
 
 /*
  * A node elsewhere comes, or goes, while the run goes on.  An order means what its text says, whoever is there: a newcomer is in no

@@ -109,6 +109,7 @@ struct fault_net {
 	uint64_t now_ns;
 	uint64_t last_id, options_id, numbers;  /* options_id: of the last permanent order */
 	struct fault_planned *planned;
+	size_t skipped;                 /* see fault_net_skipped */
 	struct fault_heap heap;
 	struct fault_forces forces;     /* the permanent ones come first */
 	struct fault_force **hold[FAULT_HOLDS];         /* by node */

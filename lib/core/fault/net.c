@@ -196,8 +196,10 @@ static struct fault_stream draws_of(struct fault_stream all, uint64_t *count, co
 static void carry_out_planned(struct fault_net *net, struct fault_planned *p)
 {
 	const struct fault_order *o = &p->order;
-	bool gone = fault_check(net, o) || (o->kind == FAULT_ORDER_HEAL && o->id && !fault_force_find(net, o->id));
+	bool lacks_nodes = !(net->options.late_nodes && o->kind == FAULT_ORDER_LINK) && fault_check(net, o);
+	bool gone = lacks_nodes || (o->kind == FAULT_ORDER_HEAL && o->id && !fault_force_find(net, o->id));
 
+	net->skipped += lacks_nodes && !net->calm_done;
 	fault_heap_remove(&net->heap, &p->due);
 	if (!net->calm_done && !gone && !(begins(o) && fault_full(net)))
 		gone = !fault_carry_out(net, p->due.at_ns, o, draws_of(net->draws.plan, &net->draws.plans, o));
@@ -285,6 +287,11 @@ const char *fault_net_order(struct fault_net *net, uint64_t now_ns, const struct
 uint64_t fault_net_deadline(const struct fault_net *net)
 {
 	return net->told.count && !net->handed ? net->now_ns : next_due(net);
+}
+
+size_t fault_net_skipped(const struct fault_net *net)
+{
+	return net->skipped;
 }
 
 /* --- Nodes that come and go --- */
