@@ -174,4 +174,21 @@ def host_serves() -> None:
         log.await_exit(process)
 
 
+def works_here(pid: str) -> bool:
+    try:
+        return os.readlink(f'/proc/{pid}/cwd') == os.getcwd() + '/refused'
+    except OSError:
+        return False
+
+
+def host_leaves_no_process() -> None:
+    os.mkdir('refused')
+    with open('refused/host', 'w', encoding='utf-8') as file:
+        file.write('bogus 1\n')
+    log = stalled()
+    command = ['faultline-host', '-f', 'host', 'run']
+    assert subprocess.call(command, cwd='refused', stderr=log.theirs, timeout=PATIENCE) == 2
+    eventually(lambda: not any(map(works_here, os.listdir('/proc'))), 'the exit of all processes')
+
+
 globals()[sys.argv[1]](*sys.argv[2:])

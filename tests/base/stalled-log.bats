@@ -69,3 +69,7 @@ check() { python3 -B "$BATS_TEST_DIRNAME/log_cases.py" "$@" 3>&-; }
 @test "faultline-host serves and rejects a reload while its log is stalled" {
 	check host_serves
 }
+
+@test "faultline-host leaves no process behind while its log is stalled" {
+	check host_leaves_no_process
+}
