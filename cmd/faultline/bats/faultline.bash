@@ -312,7 +312,15 @@ faultline_cluster_stop() {
 	# Ctrl-C is for it as well.
 	[[ $faultline_status == 143 || $faultline_status == 130 ]] ||
 		faultline_fail "netfault exited with status $faultline_status:" "$(faultline_last_words netfault)" || return 1
+	faultline_no_missed_faults || return 1
 	[ -n "$faultline_restarts" ] || faultline_no_deaths
+}
+
+# Only at its exit can a hub know that a planned fault had no node.
+faultline_no_missed_faults() {
+	local _missed
+	_missed=$(command grep -e "^netfault: a fault names '" -e '^netfault: planned faults skipped: ' "$faultline_dir/netfault.log") || return 0
+	faultline_fail 'a planned fault had no effect:' "$_missed"
 }
 
 # Fails if a node has exited without an injected fault.
@@ -328,6 +336,11 @@ faultline_no_deaths() {
 # node_log NODE: what it has said on stderr, or what netfault has.
 faultline_node_log() {
 	command sed -n "s/^${1//./\\.}: //p" "$faultline_dir/netfault.log"
+}
+
+node_log() {
+	[[ -z ${faultline_is_hub:-} || $1 == netfault ]] || faultline_fail "node_log: a hub does not have the standard error of $1" || return 1
+	faultline_node_log "$1"
 }
 
 # ---- the end of a test ----
@@ -447,7 +460,7 @@ faultline_quoted() {
 }
 
 # The public names of the functions that the library also calls itself.
-for faultline_name in eventually client net node_log cluster_nodes cluster_stop cluster_teardown load_stop assert_linearizable \
+for faultline_name in eventually client net cluster_nodes cluster_stop cluster_teardown load_stop assert_linearizable \
 	proxy_net proxy_stop; do
 	eval "$faultline_name() { faultline_$faultline_name \"\$@\"; }"
 done
