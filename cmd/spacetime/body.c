@@ -104,11 +104,11 @@ static void put_ballot(char *out, size_t room, const char *name, struct wire_tex
 	put(out, room, node.p, node.len, WORD_BYTES);
 }
 
-static void put_brief(char *out, size_t room, struct wire_text name, struct wire_text json)
+static void put_brief(char *out, size_t room, struct wire_text name, struct wire_text json, const struct key_labels *labels)
 {
 	const struct word *w = words;
 	struct wire_text value = bare(json);
-	char text[32];
+	char text[KEY_LABEL_BYTES];
 
 	while (w->name && !wire_text_is(name, w->name))
 		w++;
@@ -123,6 +123,10 @@ static void put_brief(char *out, size_t room, struct wire_text name, struct wire
 		put_text(out, room, text);
 	} else if (w->how == BALLOT) {
 		put_ballot(out, room, w->as, json);
+	} else if (wire_text_is(name, "key")) {
+		key_labels_write(labels, text, value, WORD_BYTES);
+		put_text(out, room, w->as);
+		put_text(out, room, text);
 	} else {
 		put_text(out, room, w->how == YES_NO && !wire_text_is(value, "true") ? "refused" : w->as);
 		put(out, room, value.p, w->how == AS_IT_IS ? value.len : 0, WORD_BYTES);
@@ -167,18 +171,43 @@ static void read_member(struct body *b, struct wire_text name, const struct wire
 	}
 }
 
-static void put_word(char *out, const char *before, struct wire_value value, size_t most)
+static void put_word(char *out, size_t room, const char *before, struct wire_value value, size_t most)
 {
 	struct wire_text t = bare(value.json);
 
 	if (!value.kind)
 		return;
-	put_text(out, OPERATION_BYTES, before);
-	put(out, OPERATION_BYTES, t.p, t.len, most);
+	put_text(out, room, before);
+	put(out, room, t.p, t.len, most);
+}
+
+static void put_key(struct body *b, struct key_labels *labels, struct wire_text key)
+{
+	char label[KEY_LABEL_BYTES];
+
+	put_text(b->operation, REQUEST_BYTES, " ");
+	b->key.key = key_labels_add(labels, key);
+	b->key.from = strlen(b->operation);
+	key_labels_write(labels, label, key, SHORT_BYTES);
+	put_text(b->operation, REQUEST_BYTES, label);
+	b->key.to = strlen(b->operation);
+}
+
+size_t body_relabel(char *out, size_t room, const char *text, const struct key_place *place, const struct key_labels *labels)
+{
+	char label[KEY_LABEL_BYTES];
+
+	if (!place->key.p) {
+		snprintf(out, room, "%s", text);
+		return place->to;
+	}
+	key_labels_write(labels, label, place->key, SHORT_BYTES);
+	snprintf(out, room, "%.*s%s%s", (int)place->from, text, label, text + place->to);
+	return place->from + strlen(label);
 }
 
 /* Sets "cas x 1→2", "write x 1" or "read x" for a request, and "error 20", a value or "ok" for a reply. */
-static void read_operation(struct body *b, struct wire_text body)
+static void read_operation(struct body *b, struct key_labels *labels, struct wire_text body)
 {
 	enum { KEY, FROM, TO, CODE, FIELDS };
 	struct wire_value field[FIELDS], values[WIRE_FIELDS_MAX], *value = values;
@@ -191,23 +220,24 @@ static void read_operation(struct body *b, struct wire_text body)
 			     "offsets", "id", "echo"), body, values);
 	while (!value->kind && value < values + WIRE_FIELDS_MAX - 1)
 		value++;
-	put(b->operation, OPERATION_BYTES, b->type, len, 16);
-	put_word(b->operation, " ", field[KEY], SHORT_BYTES);
+	put(b->operation, REQUEST_BYTES, b->type, len, 16);
+	if (field[KEY].kind)
+		put_key(b, labels, bare(field[KEY].json));
 	if (strcmp(b->type, "txn") != 0)        /* its reply repeats the operations */
-		put_word(b->operation, " ", *value, SHORT_BYTES);
+		put_word(b->operation, REQUEST_BYTES, " ", *value, SHORT_BYTES);
 	if (field[FROM].kind && field[TO].kind) {
-		put_word(b->operation, " ", field[FROM], SHORT_BYTES / 2);
-		put_word(b->operation, "\xe2\x86\x92", field[TO], SHORT_BYTES / 2);
+		put_word(b->operation, REQUEST_BYTES, " ", field[FROM], SHORT_BYTES / 2);
+		put_word(b->operation, REQUEST_BYTES, "\xe2\x86\x92", field[TO], SHORT_BYTES / 2);
 	}
 	if (ok && value->kind)
-		put_word(b->result, "", *value, value == values ? SHORT_BYTES : RESULT_BYTES);
+		put_word(b->result, OPERATION_BYTES, "", *value, value == values ? SHORT_BYTES : RESULT_BYTES);
 	else
 		put(b->result, OPERATION_BYTES, ok ? "ok" : b->type, ok ? 2 : len, SHORT_BYTES);
 	if (!strcmp(b->type, "error"))
-		put_word(b->result, " ", field[CODE], SHORT_BYTES);
+		put_word(b->result, OPERATION_BYTES, " ", field[CODE], SHORT_BYTES);
 }
 
-void body_read(struct body *b, struct wire_text message)
+void body_read(struct body *b, struct key_labels *labels, struct wire_text message)
 {
 	struct wire_value value;
 	struct wire_text name;
@@ -224,12 +254,12 @@ void body_read(struct body *b, struct wire_text message)
 	b->msg_id = number(line.msg_id.json);
 	b->is_reply = line.in_reply_to.kind && !wire_null(&line.in_reply_to);
 	b->in_reply_to = number(line.in_reply_to.json);
+	read_operation(b, labels, line.body);
 	for (wire_walk_object(&walk, line.body); wire_walk_member(&walk, &name, &value);) {
 		read_member(b, name, &value);
-		put_brief(b->brief, sizeof b->brief, name, value.json);
+		put_brief(b->brief, sizeof b->brief, name, value.json, labels);
 	}
 	b->pre_vote &= *b->reign != '\0';
-	read_operation(b, line.body);
 }
 
 bool body_is_reply(const struct body *b)

@@ -39,6 +39,8 @@ static void free_unless_kept(void *m)
 void flights_release(struct flights *f)
 {
 	tdestroy(f->tree, free_unless_kept);
+	memory_release(&f->filter.memory);
+	memory_release(&f->labels.memory);
 }
 
 struct message *flights_find(const struct flights *f, const struct trace_event *e)
@@ -140,7 +142,8 @@ struct message *flights_add(struct flights *f, const struct trace_event *e)
 	m->seq = e->seq;
 	m->sent = e->at;
 	m->copies = 1;
-	body_read(&m->body, e->message);
+	m->is_off_key = !key_filter_passes(&f->filter, e);
+	body_read(&m->body, &f->labels, e->message);
 	if (f->packets)
 		packet_read(&m->body, e->message);
 	if (!e->message.len)

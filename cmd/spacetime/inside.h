@@ -12,13 +12,15 @@
 #include "lib/core/kit/index.h"
 #include "cmd/spacetime/fault_spans.h"
 #include "cmd/spacetime/flushes.h"
+#include "cmd/spacetime/key_filter.h"
+#include "cmd/spacetime/key_labels.h"
 #include "cmd/spacetime/spacetime.h"
 #include "cmd/spacetime/time.h"
 
 enum {
 	TYPE_BYTES = 48, BRIEF_BYTES = 160, WHY_BYTES = 16, OPERATION_BYTES = 48, HOVER_BYTES = 1500,
 	FAMILIES = 8,                   /* colours of types */
-	SPAN_LABEL_BYTES = 160,
+	SPAN_LABEL_BYTES = 160, REQUEST_BYTES = 112,
 };
 
 /* --- A message's body (body.c) --- */
@@ -27,7 +29,8 @@ enum {
 struct body {
 	char type[TYPE_BYTES];
 	char brief[BRIEF_BYTES];        /* what it says, as "term=2 prev=4/2 entries=1" */
-	char operation[OPERATION_BYTES];        /* of a client's request: "write x 1" */
+	char operation[REQUEST_BYTES];  /* of a client's request: "write x 1" */
+	struct key_place key;           /* in `operation` */
 	char result[OPERATION_BYTES];   /* of an answer: "ok", "7", "error 20" */
 	char reign[OPERATION_BYTES];    /* "term 2" or "ballot 2.n1"; empty: none */
 	uint64_t term;                  /* or the ballot's round */
@@ -44,7 +47,9 @@ struct body {
 	bool is_bare;                   /* a packet that only acknowledges or probes */
 };
 /* Bytes may be anything; what is no message has the type "?". */
-void body_read(struct body *, struct wire_text message);
+void body_read(struct body *, struct key_labels *, struct wire_text message);
+/* Copies a text that starts with an operation, and labels its key among all keys so far.  Returns the end of the key. */
+size_t body_relabel(char *out, size_t room, const char *text, const struct key_place *, const struct key_labels *);
 /* Also true for the replies between nodes, which have no in_reply_to. */
 bool body_is_reply(const struct body *);
 /* Adds what a packet of --hosts says to the body that body_read has filled in. */
@@ -84,6 +89,7 @@ struct message {
 	struct copy copy[2];
 	unsigned copies;
 	bool heartbeat;                 /* leads on and says nothing else, or answers that */
+	bool is_off_key;                /* --key hides it */
 	bool plain;                     /* a heartbeat that may be folded away */
 	bool kept;                      /* by the picture, which frees it */
 	bool lit;                       /* a spotlighted request or reply */
@@ -109,6 +115,8 @@ struct flights {
 	void *tree;
 	size_t n;
 	bool packets;                   /* the trace is of --hosts */
+	struct key_filter filter;
+	struct key_labels labels;
 	struct link_memory link[LINKS];
 };
 
@@ -173,6 +181,7 @@ struct span {
 	uint64_t id;                    /* of the fault; of an operation its msg_id */
 	unsigned group;                 /* of a partition; of operations at once, which, when they are drawn */
 	char label[SPAN_LABEL_BYTES];
+	struct key_place key;           /* in the label of an operation */
 	const char *sentence;           /* of a trigger, whose paths may not fit into a label */
 };
 
@@ -248,7 +257,7 @@ uint64_t spacetime_end(const struct spacetime *);
 /* Is there room for one more event in the picture?  Counts it, as drawn or as left out. */
 bool spacetime_takes(struct spacetime *, uint64_t at);
 
-/* Do --types, --nodes and --no-clients show the message?  Counts it if they do not. */
+/* Do --types, --key, --nodes and --no-clients show the message?  Counts it if they do not. */
 bool spacetime_selects(struct spacetime *, const struct message *);
 /* Gives the message to the diagram, and creates the lanes of its two ends. */
 void spacetime_keep(struct spacetime *, struct message *, uint64_t at);

@@ -287,9 +287,11 @@ static void draw_operation(struct page *p, const struct span *span)
 	const struct lane *lane = span->lane;
 	double u = lane->u + BRACKET_FIRST + BRACKET_STEP * span->group, v0 = v_at(p, span->from), v1 = operation_end(p, span);
 	bool begins = span->from >= p->from, ends = span->to <= p->end;
+	char label[SPAN_LABEL_BYTES + KEY_LABEL_BYTES];
 
+	body_relabel(label, sizeof label, span->label, &span->key, &p->s->flights.labels);
 	fputs("<g class='operation'><title>", p->sheet.out);
-	svg_text(p->sheet.out, span->label, strlen(span->label));
+	svg_text(p->sheet.out, label, strlen(label));
 	fprintf(p->sheet.out, "</title><path%s d='", ends ? "" : " class='open'");
 	sheet_move(&p->sheet, 'M', begins ? lane->u + 3 : u, v0);
 	if (begins)
@@ -306,12 +308,16 @@ static void label_operation(struct page *p, const struct span *span)
 	const struct lane *lane = span->lane;
 	double u = lane->u + BRACKET_FIRST + BRACKET_STEP * span->group, v0 = v_at(p, span->from), v1 = operation_end(p, span);
 	static const double share[] = { 0.5, 0.3, 0.7, 0.1, 0.9 };
-	struct text t = text_of_string(span->label, LABEL_SIZE, "asked");
+	char label[SPAN_LABEL_BYTES + KEY_LABEL_BYTES];
+	size_t key_end = body_relabel(label, sizeof label, span->label, &span->key, &p->s->flights.labels);
+	struct text t = text_of_string(label, LABEL_SIZE, "asked");
 	struct point at[15];
 	size_t n = 0;
 
 	t.anchor = p->sheet.across ? ANCHOR_MIDDLE : ANCHOR_START;
 	t.most = p->sheet.across ? 0 : lane->width - 18;
+	if (key_end && t.most)
+		text_keep_start(&t, key_end);
 	for (int row = 0; row < 3; row++)
 		for (size_t i = 0; i < 5; i++) {
 			double v = v0 + share[i] * (v1 - v0);

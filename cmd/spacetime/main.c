@@ -20,7 +20,7 @@
 
 enum option {
 	OPT_TEXT_LINES = 256, OPT_ACROSS, OPT_LINEAR, OPT_TITLE, OPT_COLUMNS, OPT_FROM, OPT_TO, OPT_NODES, OPT_TYPES,
-	OPT_NO_CLIENTS, OPT_MAX_EVENTS, OPT_SPOTLIGHT, OPT_PIXELS, OPT_PLAY, OPT_ANIMATE,
+	OPT_NO_CLIENTS, OPT_MAX_EVENTS, OPT_SPOTLIGHT, OPT_PIXELS, OPT_PLAY, OPT_ANIMATE, OPT_KEY,
 };
 
 #define YEAR_NS (UINT64_C(365) * 24 * 3600 * 1000000000)
@@ -42,6 +42,7 @@ static const struct opt options[] = {
 	{ OPT_NODES, "nodes", "LIST", "show these processes in this order, such as 'n*,c1'", OPT_LIST, NULL, NULL },
 	{ OPT_TYPES, "types", "LIST", "show these message types, such as 'read*' or '!heartbeats'", OPT_LIST, NULL,
 	  NULL },
+	{ OPT_KEY, "key", "KEY", "show only the messages about this key; repeatable", OPT_TEXT, NULL, NULL },
 	{ OPT_NO_CLIENTS, "no-clients", NULL, "hide clients and their messages", OPT_TEXT, NULL, NULL },
 	{ OPT_MAX_EVENTS, "max-events", "N", "draw only N events (default 2000; fewer with --pixels or --spotlight)",
 	  OPT_TEXT, NULL, NULL },
@@ -108,6 +109,12 @@ static void add_spot(struct spacetime_options *draw, const struct opt_state *o)
 	draw->spot[draw->spots++] = spot;
 }
 
+static void add_key(struct spacetime_options *draw, const char *key)
+{
+	draw->key = must_realloc(draw->key, (draw->keys + 1) * sizeof *draw->key);
+	draw->key[draw->keys++] = key;
+}
+
 static void take_option(struct setup *s, const struct opt_state *o, int id)
 {
 	struct spacetime_options *draw = &s->draw;
@@ -124,6 +131,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_TO: draw->to_ns = duration_option(o, 0, YEAR_NS); break;
 	case OPT_NODES: list(o); draw->nodes = o->argument; break;
 	case OPT_TYPES: list(o); draw->types = o->argument; break;
+	case OPT_KEY: add_key(draw, o->argument); break;
 	case OPT_NO_CLIENTS: draw->no_clients = true; break;
 	case OPT_MAX_EVENTS: draw->events_max = opt_number(o, 1, EVENTS_MAX); s->picture_only = "--max-events"; break;
 	case OPT_PIXELS: draw->pixels = opt_number(o, PIXELS_MIN, PIXELS_MAX); s->picture_only = "--pixels"; break;
@@ -183,6 +191,13 @@ static bool may_block(void)
 	return poll(&in, 1, 0) == 0;
 }
 
+static void check_keys(const struct setup *s, const struct spacetime *model)
+{
+	if (s->draw.keys && !spacetime_has_key(model))
+		warn("--key '%s': no message in '%s' is about this key%s", s->draw.key[0], shown(s),
+		     s->draw.keys > 1 ? " or the other keys" : "");
+}
+
 static void write_text(const struct setup *s, struct trace_reader *r)
 {
 	struct spacetime *text = spacetime_new(&s->draw);
@@ -196,6 +211,7 @@ static void write_text(const struct setup *s, struct trace_reader *r)
 	}
 	if (rc < 0)
 		torn_line(s, r);
+	check_keys(s, text);
 	spacetime_free(text);
 }
 
@@ -234,6 +250,7 @@ static void write_player(const struct setup *s, struct trace_reader *r)
 	if (rc < 0)
 		torn_line(s, r);
 	check_nodes(s, player_model(player));
+	check_keys(s, player_model(player));
 	player_write(player, stdout);
 	player_free(player);
 }
@@ -251,6 +268,7 @@ static void write_picture(const struct setup *s, struct trace_reader *r)
 	if (rc < 0)
 		spacetime_torn(picture, torn_line(s, r));
 	check_nodes(s, picture);
+	check_keys(s, picture);
 	spot = spacetime_unmatched(picture);
 	if (spot)
 		die_usage("--spotlight '%.*s': '%s' shows no such node or request at or after that time",
@@ -296,5 +314,6 @@ int main(int argc, char **argv)
 	else
 		write_picture(&setup, reader);
 	trace_reader_free(reader);
+	free(setup.draw.key);
 	finish(EXIT_DONE);
 }

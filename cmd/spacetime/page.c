@@ -74,12 +74,14 @@ void page_spot_text(const struct page *p, size_t i, char *out, size_t room)
 {
 	const struct spot *spot = &p->s->light.spot[i];
 	const char *label = spot->given->label;
+	char operation[REQUEST_BYTES + KEY_LABEL_BYTES];
 
+	body_relabel(operation, sizeof operation, spot->request.operation, &spot->request.key, &p->s->flights.labels);
 	if (spot->lane->kind == LANE_NODE || p->s->flights.packets)
 		snprintf(out, room, "%zu. %s", i + 1, *label ? label : spot->lane->name);
 	else
 		snprintf(out, room, "%zu. %.120s%s%s \xe2\x86\x92 %s", i + 1, label, *label ? ": " : "",
-			 spot->request.operation, *spot->result ? spot->result : "no reply");
+			 operation, *spot->result ? spot->result : "no reply");
 }
 
 static void tell_spot(const struct page *p, size_t i, struct caption *c)

@@ -7,8 +7,10 @@
 
 #include "lib/base/err.h"
 #include "lib/base/svg.h"
+#include "lib/base/utf8.h"
 
 enum { EDGE_PX = 4 };           /* that stay free around all texts */
+enum { END_EM = 3 };
 
 void sheet_open(struct sheet *s, FILE *out, bool across, struct point origin, struct point size)
 {
@@ -76,6 +78,15 @@ double text_width(const struct text *t)
 	return t->most > 0 ? fmin(width, most_of(t)) : width;
 }
 
+void text_keep_start(struct text *t, size_t bytes)
+{
+	double start_em = svg_width(t->s, bytes) / 100.0;
+
+	/* svg_text_within keeps a start that takes at most three quarters of the width. */
+	t->most = fmax(t->most, t->size * (start_em + fmax(start_em / 3, END_EM) + 1.5));
+	t->keep = utf8_prefix(t->s, t->len, bytes - 1);
+}
+
 struct point text_centre(const struct text *t, struct point at)
 {
 	if (t->anchor != ANCHOR_MIDDLE)
@@ -109,7 +120,7 @@ void sheet_text(struct sheet *s, const struct text *t, const struct box *b)
 		fprintf(s->texts, "' x='%s", svg_num((t->anchor == ANCHOR_START ? -1 : 1) * b->width / 2).s);
 	fprintf(s->texts, "' y='%s'>", svg_num(0.36 * t->size).s);
 	if (t->most > 0)
-		svg_text_within(s->texts, t->s, t->len, (unsigned)(most_of(t) * 100 / t->size), 0);
+		svg_text_within(s->texts, t->s, t->len, (unsigned)(most_of(t) * 100 / t->size), t->keep);
 	else
 		svg_text(s->texts, t->s, t->len);
 	fputs("</text>\n", s->texts);

@@ -64,9 +64,12 @@ struct text {
 	const char *class;
 	enum anchor anchor;
 	double most;            /* wider ones are cut; 0: none */
+	size_t keep;            /* a byte that a cut must not remove */
 };
 struct text text_of_string(const char *s, double size, const char *class);
 double text_width(const struct text *);
+/* Raises `most` if needed, so that a cut leaves these first bytes and a few of the last. */
+void text_keep_start(struct text *, size_t bytes);
 /* Where it begins, ends or is centred at (x, y), as its anchor says: the centre. */
 struct point text_centre(const struct text *, struct point);
 /* Its box around a point; `along`: turned into the direction of this nonzero vector, never upside down. */

@@ -20,6 +20,7 @@ struct spacetime *spacetime_new(const struct spacetime_options *o)
 	struct wire_text item;
 
 	s->o = *o;
+	s->flights.filter = (struct key_filter){ .key = o->key, .keys = o->keys };
 	if (!s->o.events_max)
 		s->o.events_max = o->pixels ? o->pixels / EVENT_PX : o->spots ? SPOT_EVENTS : SPACETIME_EVENTS_DEFAULT;
 	if (o->spots) {
@@ -147,6 +148,7 @@ static void open_operation(struct spacetime *s, const struct message *m)
 		return;
 	span = spacetime_span(s, SPAN_OPERATION, m->from, m->sent);
 	span->id = m->body.msg_id;
+	span->key = m->body.key;
 	snprintf(span->label, sizeof span->label, "%s \xe2\x86\x92 ?", m->body.operation);
 }
 
@@ -167,7 +169,7 @@ static void close_operation(struct spacetime *s, const struct message *m, const 
 
 bool spacetime_selects(struct spacetime *s, const struct message *m)
 {
-	bool by_type = types_show(s->o.types, &m->body, m->heartbeat);
+	bool by_type = !m->is_off_key && types_show(s->o.types, &m->body, m->heartbeat);
 
 	if (by_type && names_shown(s, m->src) && names_shown(s, m->dest))
 		return true;
@@ -324,6 +326,11 @@ void spacetime_add(struct spacetime *s, const struct trace_event *e)
 void spacetime_torn(struct spacetime *s, uint64_t line)
 {
 	s->torn_line = line;
+}
+
+bool spacetime_has_key(const struct spacetime *s)
+{
+	return s->flights.filter.has_matched;
 }
 
 bool spacetime_excess(const struct spacetime *s, char *out, size_t room)

@@ -35,6 +35,8 @@ struct spacetime_options {
 	 * NULL: all.
 	 */
 	const char *types;
+	const char **key;               /* only the messages about these keys are shown */
+	size_t keys;                    /* 0: all */
 	const char *title;              /* NULL: the header's command */
 	bool across;                    /* time from left to right, else down */
 	bool linear;                    /* no stretch of time is shortened */
@@ -58,6 +60,8 @@ void spacetime_add(struct spacetime *, const struct trace_event *);
 void spacetime_torn(struct spacetime *, uint64_t line);
 /* Finds the first item of options.nodes that matches no process of the trace.  Returns false if there is none. */
 bool spacetime_nobody(const struct spacetime *, struct wire_text *item);
+/* Returns true if a message so far is about a key of options.key. */
+bool spacetime_has_key(const struct spacetime *);
 /* Returns the first spot that matches nothing in the trace, or NULL.  Only if it is NULL can the diagram be drawn. */
 const struct spacetime_spot *spacetime_unmatched(const struct spacetime *);
 /* One clause on what the limit left out, into out; false: nothing. */

@@ -112,6 +112,8 @@ static bool node_shown(const struct spacetime *s, struct wire_text name)
 static bool message_shown(const struct spacetime *s, const struct trace_event *e, const struct body *b,
 			  const struct message *m)
 {
+	if (m ? m->is_off_key : s->o.keys > 0)
+		return false;
 	return node_shown(s, e->src) && node_shown(s, e->dest) &&
 	       types_show(s->o.types, b, m && m->heartbeat);
 }
@@ -123,7 +125,7 @@ static void put_sent(struct spacetime *s, const struct trace_event *e, FILE *out
 	struct body body;
 
 	if (!m)
-		body_read(&body, e->message);
+		body_read(&body, &s->flights.labels, e->message);
 	const struct body *b = m ? &m->body : &body;
 
 	l.what = wire_text_of(b->type);

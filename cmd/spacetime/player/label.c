@@ -4,6 +4,8 @@
 #include "cmd/spacetime/player/derive/raft_log.h"
 #include "cmd/spacetime/player/derive/registers.h"
 
+#include <sys/param.h>
+
 enum { LABEL_BYTES = 24, VALUE_BYTES = 10 };
 
 /* Returns "append 3" or "append 3-5". */
@@ -65,7 +67,7 @@ static const char *label_other(struct scene *s, const struct body *b, const stru
 
 	if (!strcmp(b->type, "error"))
 		text = wire_text_is(fieldset_get(m, "code").json, "0") ? "error: timeout" : b->result;
-	return scene_excerpt(s, wire_text_of(text), LABEL_BYTES);
+	return scene_excerpt(s, wire_text_of(text), MAX(b->key.to, LABEL_BYTES));
 }
 
 void label_transit(struct scene *s, struct transit *t, const struct message *message, const struct fieldset *m)

@@ -44,6 +44,7 @@ struct player *player_new(const struct spacetime_options *options, enum player_f
 	p->from_ns = options->from_ns;
 	p->to_ns = options->to_ns;
 	p->model = spacetime_new(&unlimited);
+	p->scene.key_labels = &p->model->flights.labels;
 	p->derivation.scene = &p->scene;
 	p->faults = (struct faults){ .model = p->model, .nodes = &p->derivation };
 	p->transits = (struct transits){ p->model, &p->scene, &p->derivation, &p->faults };

@@ -80,11 +80,15 @@ struct cell *ledger_cell(struct ledger *l, struct column *column, uint32_t membe
 static const char *word(struct scene *s, const struct fieldset *f, const char *name)
 {
 	struct wire_text text = fieldset_unquote(fieldset_get(f, name));
+	char label[KEY_LABEL_BYTES];
 
 	if (text.len >= WORD_BYTES && !memcmp(text.p, "0000", 4))
 		for (; text.len > 1 && *text.p == '0'; text.len--)
 			text.p++;
-	return scene_excerpt(s, text, WORD_BYTES);
+	if (text.len <= WORD_BYTES || strcmp(name, "key") != 0)
+		return scene_excerpt(s, text, WORD_BYTES);
+	key_labels_write(s->key_labels, label, text, WORD_BYTES);
+	return scene_text(s, "%s", label);
 }
 
 static const char *summarize(struct scene *s, struct wire_value command)

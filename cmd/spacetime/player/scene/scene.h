@@ -10,6 +10,7 @@
 #ifndef SPACETIME_PLAYER_SCENE_H
 #define SPACETIME_PLAYER_SCENE_H
 
+#include "cmd/spacetime/key_labels.h"
 #include "lib/base/json/value.h"
 #include "lib/core/kit/index.h"
 
@@ -87,6 +88,7 @@ struct process {
 
 /* All zero is an empty scene.  Until scene_start, facts replace each other and captions are ignored. */
 struct scene {
+	const struct key_labels *key_labels;
 	const char *title;
 	struct process process[SCENE_PROCESSES_MAX];
 	int process_count;
