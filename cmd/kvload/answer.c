@@ -45,6 +45,8 @@ static bool at_a_glance(struct answer *a, struct wire_walk w, const char *prefix
 	    number > UINT32_MAX || !WIRE_TAKE(&w, "\",\"body\":{\"type\":"))
 		return false;
 	a->client = (uint32_t)number;
+	if (want_read)
+		wire_string(&src, a->src, WIRE_NAME_BYTES_MAX);
 	if (WIRE_TAKE(&w, "\"error\""))
 		return take_error(a, &w, want_read);
 	if (!wire_take_plain(&w, &type) || memcmp(w.p - 4, "_ok\"", 4) != 0)
@@ -83,6 +85,7 @@ static bool by_parsing(struct answer *a, const char *text, size_t len, const cha
 	    n > UINT32_MAX)
 		return false;
 	a->client = (uint32_t)n;
+	memcpy(a->src, line.src.p, line.src.len < WIRE_NAME_BYTES_MAX ? line.src.len : WIRE_NAME_BYTES_MAX);
 	wire_line_body(WIRE_NAMES("code", "value", "txn", "operation", "found", "index", "token", "watch"), &line,
 		       value);
 	event = wire_text_is(line.type, "event");

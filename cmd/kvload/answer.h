@@ -18,6 +18,7 @@ enum { ANSWER_OK = -1 };
 struct answer {
 	uint32_t client;                /* the number behind the prefix of its name */
 	uint64_t msg_id;                /* that of the request */
+	char src[WIRE_NAME_BYTES_MAX + 1];      /* only with want_read */
 	int code;                       /* ANSWER_OK, or that of an error */
 	/* Where these are wanted.  JSON; p NULL: there is none. */
 	struct wire_text read;          /* the member `value`, or `txn` */

@@ -1,27 +1,29 @@
 /*
- * final: the final reads of --exec, which show that the system has recovered and which changes each replica has kept.
+ * final: the final reads, which show that the system has recovered and which changes each replica has kept.
  *
- * A target is a key, or one list of a key.  The run fails unless some client reads each target, which "covers" it.
+ * A target is one object of a key, such as a list.  A run of --exec fails unless some client reads each target, which "covers" it.
  * Each client may have its own replica, so all clients read all targets.  They start at different targets, so that a
  * busy server covers the targets as early as with one client.  After that, a failing client gets only a short grace
  * period, because the caller's time limit may have no room for a replica that stays down.  --recovery extends it.
  *
+ * In a strict run every client gets the full time, and then a last attempt.  Without --exec, the clients of one node
+ * share the targets.
+ *
  * A queue is read by dequeues, and a lock by an attempt to acquire and release it.  These reads change the target, so
- * the clients take turns until all targets are covered.
+ * adapters take turns until all targets are covered.
  *
  * A stream is read by polls, until the client has reached its end or that end is overdue: see cursors.h.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "cmd/kvload/inside.h"
-#include "lib/format/phrases.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 enum {
-	FINAL_MS = 15000, UNLOCK_MS = 5000, FINAL_RETRY_MS = 200,
+	UNLOCK_MS = 5000,
+	LAST_ATTEMPT_MS = 2000,
 	GRACE_MS = 500,
 	REPLICAS_MS = 14000,            /* after the load, for the clients that still succeed */
 	LAG_MS = 10000,                 /* for a known event to reach a reader */
@@ -31,7 +33,7 @@ enum {
 };
 
 struct target {
-	uint32_t key, list;
+	uint32_t key, object;
 	uint64_t dequeued;
 	bool covered;
 };
@@ -42,6 +44,7 @@ struct reader {
 	size_t count;                   /* of the targets that it has read */
 	size_t target;                  /* that it reads now, or considers next */
 	bool reading;
+	uint64_t last_attempt_ns;       /* when its last attempt started; or 0 */
 	uint64_t started_ns, retry_ns, succeeded_ns;
 	size_t awaited;                 /* a stream whose end the client lacks */
 	uint64_t overdue_ns;            /* when it returns to that stream, however many others it lacks; or 0 */
@@ -58,27 +61,15 @@ struct final {
 	uint64_t fastest_ns, slowest_ns;        /* the latencies of successful reads */
 };
 
-static uint64_t latest(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
 static void wait_until(struct load *l, uint64_t due_ns, const sigset_t *signals)
 {
 	while (l->now < due_ns && !load_stopped)
 		adapter_await(l, due_ns, signals);
 }
 
-static void start_unmeasured(struct load *l, struct client *c)
+void final_await(struct load *l, uint64_t until_ns, const sigset_t *signals)
 {
-	l->thinkers = 0;
-	c->measured = false;
-	operation_start(l, c);
-}
-
-static void await_replies(struct load *l, uint64_t until_ns, const sigset_t *signals)
-{
-	adapter_await(l, earlier(until_ns, operation_due(l)), signals);
+	load_await(l, earlier(until_ns, operation_due(l)), signals);
 	operation_turn(l);
 }
 
@@ -89,9 +80,9 @@ static void finish_unlocks(struct load *l, const sigset_t *signals)
 
 	for (struct client *c = l->client; c < l->finder; c++) {
 		while (c->op.stage == LOCK_IN_DOUBT && l->now < until_ns && !load_stopped) {
-			start_unmeasured(l, c);
+			operation_start_unmeasured(l, c);
 			while (c->state == CLIENT_ASKING && !load_stopped)
-				await_replies(l, LOAD_NEVER, signals);
+				final_await(l, LOAD_NEVER, signals);
 			if (c->failing)
 				wait_until(l, l->now + FINAL_RETRY_MS * LOAD_MS, signals);
 		}
@@ -104,21 +95,21 @@ static bool takes_turns(const struct final *f)
 {
 	const struct workload_options *w = &f->load->options->workload;
 
-	return f->covered < f->targets && (workload_has_queues(w) || w->weight[WORKLOAD_LOCK]);
+	return w->adapter && f->covered < f->targets && (workload_has_queues(w) || w->weight[WORKLOAD_LOCK]);
 }
 
 static bool has_read_enough(const struct final *f, uint32_t client)
 {
 	size_t count = f->reader[client].count;
 
-	return count == f->targets || (client >= FULL_READERS && count >= SAMPLE_TARGETS);
+	return count == f->targets || (!f->load->lanes && client >= FULL_READERS && count >= SAMPLE_TARGETS);
 }
 
 static bool has_work(const struct final *f, uint32_t client)
 {
 	if (takes_turns(f))
 		return client == f->turn;
-	return f->covered < f->targets || !has_read_enough(f, client);
+	return (f->covered < f->targets && !f->load->lanes) || !has_read_enough(f, client);
 }
 
 static void start_read(struct final *f, uint32_t client)
@@ -138,10 +129,10 @@ static void start_read(struct final *f, uint32_t client)
 		r->target = (r->target + 1) % f->targets;
 	r->reading = true;
 	r->started_ns = l->now;
-	workload_read(l->workload, &c->op, f->target[r->target].key, f->target[r->target].list);
+	workload_read(l->workload, &c->op, f->target[r->target].key, f->target[r->target].object);
 	if (l->cursors)
 		cursors_aim_final(l->cursors, &c->op, l->now);
-	start_unmeasured(l, c);
+	operation_start_unmeasured(l, c);
 }
 
 /* A dequeue of unknown outcome can hide a lost element, so a failing client gets a turn only after a failure. */
@@ -246,7 +237,26 @@ static uint64_t default_deadline_ns(const struct final *f, uint32_t client)
 /* Returns the time until which the run waits for this client. */
 static uint64_t deadline_ns(const struct final *f, uint32_t client)
 {
-	return latest(default_deadline_ns(f, client), f->start_ns + f->load->options->recovery_ns);
+	const struct reader *r = &f->reader[client];
+	uint64_t limit_ns = latest(default_deadline_ns(f, client), f->start_ns + f->load->options->recovery_ns);
+	uint64_t attempt_ns = LAST_ATTEMPT_MS * LOAD_MS + f->slowest_ns;
+
+	if (!f->load->options->strict)
+		return limit_ns;
+	limit_ns = latest(limit_ns, f->start_ns + FINAL_MS * LOAD_MS);
+	return latest(limit_ns, latest(r->succeeded_ns, r->last_attempt_ns) + attempt_ns);
+}
+
+/* A request that was sent while the node was down may never get a reply, so only a new one shows that it is still down. */
+static void start_last_attempt(struct final *f, uint32_t client)
+{
+	struct load *l = f->load;
+	struct reader *r = &f->reader[client];
+
+	operation_give_up(l, &l->client[client]);
+	if (r->reading)
+		end_read(f, client);
+	r->last_attempt_ns = r->retry_ns = l->now;
 }
 
 /* Starts the reads that are due.  Returns the time of the next step, or LOAD_NEVER if no client is worth waiting for. */
@@ -256,8 +266,11 @@ static uint64_t step(struct final *f)
 	uint64_t due_ns = LOAD_NEVER;
 
 	for (uint32_t i = 0; i < l->options->clients; i++)
-		if (f->reader[i].reading && l->client[i].state != CLIENT_ASKING)
+		if (f->reader[i].reading && !client_is_busy(&l->client[i]))
 			end_read(f, i);
+	for (uint32_t i = 0; i < l->options->clients && l->options->strict; i++)
+		if (has_work(f, i) && l->now >= deadline_ns(f, i) && !f->reader[i].last_attempt_ns)
+			start_last_attempt(f, i);
 	for (uint32_t i = 0; i < l->options->clients; i++) {
 		const struct reader *r = &f->reader[i];
 
@@ -274,26 +287,50 @@ static uint64_t step(struct final *f)
 
 /* --- The whole --- */
 
+static void list_targets(struct final *f)
+{
+	const struct load *l = f->load;
+	size_t room = 0, keys = 0;
+
+	for (uint32_t key = 0; key < l->options->workload.keys; key++) {
+		/* Key 0 is always read, so that there is a target. */
+		if (l->used_keys && key && (keys == FINAL_KEYS_MAX || !(l->used_keys[key / 8] >> key % 8 & 1)))
+			continue;
+		keys++;
+		for (uint32_t object = 0; object < workload_objects(l->workload, key); object++) {
+			MUST_RESERVE(f->target, room, f->targets + 1);
+			f->target[f->targets++] = (struct target){ .key = key, .object = object };
+		}
+	}
+	assert(f->targets);
+}
+
+/* Leaves the targets outside this client's lane to the other clients of its node. */
+static void keep_lane(struct final *f, uint32_t client)
+{
+	struct reader *r = &f->reader[client];
+
+	for (size_t i = 0; i < f->targets; i++) {
+		r->has_read[i] = i % f->load->lanes != client % f->load->lanes;
+		r->count += r->has_read[i];
+	}
+}
+
 static void final_init(struct final *f, struct load *l, uint64_t start_ns)
 {
 	const struct load_options *o = l->options;
-	size_t room = 0;
 
 	*f = (struct final){ .load = l, .start_ns = start_ns, .progress_ns = start_ns, .fastest_ns = LOAD_NEVER };
 	/* However late the load's last operation has ended, the first read gets its whole timeout. */
 	if (l->now + o->timeout_ns > start_ns + FINAL_MS * LOAD_MS)
 		f->progress_ns = earlier(l->now, l->now + o->timeout_ns - FINAL_MS * LOAD_MS);
-	for (uint32_t key = 0; key < o->workload.keys; key++) {
-		for (uint32_t list = 0; list < workload_lists(l->workload, key); list++) {
-			MUST_RESERVE(f->target, room, f->targets + 1);
-			f->target[f->targets++] = (struct target){ .key = key, .list = list };
-		}
-	}
-	assert(f->targets);
+	list_targets(f);
 	f->reader = must_calloc(o->clients, sizeof(*f->reader));
 	for (uint32_t i = 0; i < o->clients; i++) {
 		f->reader[i].has_read = must_calloc(f->targets, sizeof(bool));
 		f->reader[i].target = i * f->targets / o->clients;
+		if (l->lanes)
+			keep_lane(f, i);
 	}
 }
 
@@ -303,6 +340,21 @@ static void final_release(struct final *f)
 		free(f->reader[i].has_read);
 	free(f->reader);
 	free(f->target);
+}
+
+static void warn_unserved(const struct final *f)
+{
+	const struct load *l = f->load;
+
+	for (size_t node = 0; node < l->dests; node++) {
+		size_t unread = 0;
+
+		for (uint32_t lane = 0; lane < l->lanes; lane++)
+			unread += f->targets - f->reader[node * l->lanes + lane].count;
+		if (unread)
+			warn("node '%s' served %zu of %zu final reads, so it is not fully checked; read its log, or wait "
+			     "longer with --recovery", l->dest[node].node, f->targets - unread, f->targets);
+	}
 }
 
 static void warn_unchecked(const struct final *f)
@@ -335,55 +387,29 @@ static void learn_shared_ends(struct load *l)
 	transcript_reader_close(&reader);
 }
 
-/* Returns whether all targets are covered. */
-static bool read_targets(struct load *l, const sigset_t *signals)
+bool final_reads(struct load *l, const sigset_t *signals)
 {
+	const bool is_timed = l->options->exec && !l->options->ops;
 	struct final f;
 	bool covered;
 
-	if (!l->options->ops)
+	if (is_timed)
 		wait_until(l, l->end_ns, signals);
 	finish_unlocks(l, signals);
 	learn_shared_ends(l);
-	final_init(&f, l, l->options->ops ? l->now : l->end_ns);
-	for (uint64_t due_ns; !load_stopped && (due_ns = step(&f)) != LOAD_NEVER;)
-		await_replies(l, due_ns, signals);
+	final_init(&f, l, is_timed ? l->end_ns : l->now);
+	for (uint64_t due_ns; !load_is_broken_off(l) && (due_ns = step(&f)) != LOAD_NEVER;)
+		final_await(l, due_ns, signals);
 	covered = f.covered == f.targets;
-	if (covered && !load_stopped)
+	if (l->lanes && !load_is_broken_off(l))
+		warn_unserved(&f);
+	else if (covered && !load_is_broken_off(l))
 		warn_unchecked(&f);
+	for (uint32_t i = 0; i < l->options->clients && l->options->strict; i++) {
+		operation_give_up(l, &l->client[i]);
+		l->client[i].failing = !has_read_enough(&f, i);
+		l->result->has_gap |= l->client[i].failing;
+	}
 	final_release(&f);
 	return covered;
-}
-
-static bool has_writes(const struct workload_options *w)
-{
-	return w->weight[WORKLOAD_WRITE] || w->weight[WORKLOAD_CAS] || w->weight[WORKLOAD_ADD] ||
-	       w->weight[WORKLOAD_APPEND] || w->weight[WORKLOAD_ENQUEUE] || w->weight[WORKLOAD_PUBLISH];
-}
-
-static bool uses_keys(const struct workload_options *w)
-{
-	for (enum workload_kind kind = 0; kind < WORKLOAD_KINDS; kind++)
-		if (w->weight[kind] && kind != WORKLOAD_ADMIN)
-			return true;
-	return false;
-}
-
-const char *final_reads(struct load *l, const sigset_t *signals)
-{
-	static char trouble[160];
-	const struct workload_options *w = &l->options->workload;
-	const char *why = NULL;
-
-	if (has_writes(w) && !l->writes)
-		why = PHRASE_NO_WRITE ", so the run proves nothing";
-	if (w->weight[WORKLOAD_LOCK] && !l->writes)
-		why = "no lock was acquired, so the run proves nothing";
-	if (!why && uses_keys(w) && !read_targets(l, signals))
-		why = "the system did not recover: no final read succeeded within 15 s";
-	if (!why && l->cursors && !l->has_events && !load_stopped)
-		warn("'%s': no poll returned an event, so the run proves little", l->options->exec);
-	snprintf(trouble, sizeof(trouble), "%s%s%s", why ? why : "", l->failure ? "; the adapter last " : "",
-		 l->failure ? l->failure : "");
-	return why && !load_stopped ? trouble : NULL;
 }

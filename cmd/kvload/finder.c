@@ -12,18 +12,22 @@ enum {
 
 /* --- Sending --- */
 
-static void send_probe(struct load *l, const char *dest, uint64_t round, enum finder_step step)
+void finder_send(struct load *l, const char *dest, const char *type, uint64_t msg_id)
 {
 	operation_put_src(l, l->finder);
 	buf_puts(&l->out, "\",\"dest\":");
 	wire_put_string(&l->out, dest, strlen(dest));
-	buf_printf(&l->out, ",\"body\":{\"type\":\"%s\",\"msg_id\":%ju", step == FINDER_READ ? "read" : "status",
-		   (uintmax_t)(FINDER_STEPS * (round - 1) + step));
-	if (step == FINDER_READ) {
+	buf_printf(&l->out, ",\"body\":{\"type\":\"%s\",\"msg_id\":%ju", type, (uintmax_t)msg_id);
+	if (!strcmp(type, "read")) {
 		buf_puts(&l->out, ",\"stale\":true,\"stamp\":true,\"key\":");
 		workload_put_first_key(l->workload, &l->out);
 	}
 	buf_puts(&l->out, "}}\n");
+}
+
+static void send_probe(struct load *l, const char *dest, uint64_t round, enum finder_step step)
+{
+	finder_send(l, dest, step == FINDER_READ ? "read" : "status", FINDER_STEPS * (round - 1) + step);
 }
 
 /* Probes the voters except `skip`, or that node if there is no other.  False: the status names no voter. */

@@ -40,6 +40,8 @@ struct finder {
 struct load;
 struct client;
 
+/* Sends a request that is not an operation.  A read is stale, and asks for a stamp. */
+void finder_send(struct load *, const char *dest, const char *type, uint64_t msg_id);
 /* Starts the first search, if the load needs one. */
 void finder_init(struct load *);
 /* Repeats the probes, or ends the search, when that is due. */

@@ -53,6 +53,12 @@ struct client {
 	bool exiting;                   /* the adapter's stdout has ended, and adapter.out is a pidfd */
 	bool occupied;                  /* the last dequeue found an element, or the last lock found another owner */
 	struct buf reply;
+	char node[WIRE_NAME_BYTES_MAX + 1];     /* see op.node */
+};
+
+struct dest {
+	struct buf text;                /* `","dest":"n1","body":{` */
+	char node[WIRE_NAME_BYTES_MAX + 1];
 };
 
 struct load {
@@ -71,7 +77,7 @@ struct load {
 	struct line_reader in;
 	struct buf out;
 	enum sharing out_sharing;
-	struct buf *dest;               /* each `","dest":"n1","body":{` */
+	struct dest *dest;
 	size_t dests;                   /* 0: the leader is not known yet */
 	char name[LOAD_NAME_BYTES_MAX + 1];     /* of ourselves, in lockstep */
 	char prefix[LOAD_NAME_BYTES_MAX + 8];   /* of the clients' names */
@@ -95,12 +101,41 @@ struct load {
 	bool has_events;                /* a poll has returned an event */
 	uint64_t enqueues;              /* that were started */
 	const char *failure;            /* how an adapter last failed, as in "timed out" */
+	bool over;                      /* the load starts no more operations, whatever the options say */
+	bool input_ended;               /* in lockstep */
+	/* ending.c */
+	enum phase phase;
+	struct members *members;        /* while the nodes are being listed */
+	uint8_t *used_keys;             /* a bit per key, if there are too many to read them all; or NULL */
+	uint32_t lanes;                 /* the clients of each node, after load_assign_clients; or 0 */
+	struct load_options assigned;   /* replaces the options then */
 };
 
 /* Returns FAULTLINE_CLIENT, which is unique among the loads that share a history. */
 static inline uint32_t client_number(const struct load *l, const struct client *c)
 {
 	return l->options->place * l->options->clients + (uint32_t)(c - l->client);
+}
+
+static inline bool has_session(const struct load *l, const struct client *c)
+{
+	return l->options->sessions && c->op.kind != WORKLOAD_READ && (c->op.kind != WORKLOAD_LOCK || c->op.stage == LOCK_HELD);
+}
+
+static inline bool client_is_busy(const struct client *c)
+{
+	return c->state == CLIENT_ASKING || c->state == CLIENT_RETRYING;
+}
+
+static inline uint64_t latest(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+/* Returns true if the run can neither send nor receive any more. */
+static inline bool load_is_broken_off(const struct load *l)
+{
+	return load_stopped || l->trouble || l->input_ended;
 }
 
 /* To the end of that list; asked_ns is now. */
@@ -126,20 +161,29 @@ void operation_abandon(struct load *);
 /* When operation_turn is to be called next, at the latest. */
 uint64_t operation_due(const struct load *);
 
+void operation_start(struct load *, struct client *);
+/* Starts the client's operation after the load, without measuring it. */
+void operation_start_unmeasured(struct load *, struct client *);
+/* Ends the client's operation, if it has one in flight, as if it had timed out. */
+void operation_give_up(struct load *, struct client *);
+void operation_take_code(struct load *, struct client *, const struct answer *);
+/* Adds a line to the transcript, if there is one. */
+void operation_tell(struct load *, const struct op *, uint64_t process, enum history_line_type, const struct answer *);
+
+/* --- request.c --- */
+
 /* `{"src":"...`, without the closing quote. */
 void operation_put_src(struct load *, const struct client *);
 /* `{"src":"...","dest":"...","body":{` to the node that the client asked last. */
 void operation_address(struct load *, const struct client *);
 /* Sets one of l->dest. */
-void operation_set_dest(struct buf *dest, const char *node, size_t len);
+void operation_set_dest(struct dest *, const char *node, size_t len);
 /* Writes the name of the client's session or lease with this number, as a JSON string. */
 void operation_put_id(struct load *, const struct client *, uint32_t number);
 /* The request of the client's operation, and one more than before. */
 void operation_ask(struct load *, struct client *);
-void operation_start(struct load *, struct client *);
-void operation_take_code(struct load *, struct client *, const struct answer *);
-/* Adds a line to the transcript, if there is one. */
-void operation_tell(struct load *, const struct op *, uint64_t process, enum history_line_type, const struct answer *);
+/* Sets the node that the history names for the client's operation.  "*" is not a node. */
+void operation_note_node(struct client *, const char node[static WIRE_NAME_BYTES_MAX + 1]);
 
 /* --- locks.c --- */
 
@@ -163,13 +207,37 @@ int adapter_stop(struct client *, bool exited);
 
 /* --- final.c --- */
 
-/* Reads every key at every client after the load.  Returns NULL, or why the run fails. */
-const char *final_reads(struct load *, const sigset_t *signals);
+enum {
+	FINAL_MS = 15000,               /* for which a read is retried */
+	FINAL_RETRY_MS = 200,
+	FINAL_KEYS_MAX = 10000,         /* without --exec */
+};
+
+/* Waits for a reply, at most until `until_ns`, and ends the operations that have timed out. */
+void final_await(struct load *, uint64_t until_ns, const sigset_t *signals);
+/* Reads every key at every client, and sets their `failing` if they have not finished.  False: nobody has read some key. */
+bool final_reads(struct load *, const sigset_t *signals);
+
+/* --- ending.c --- */
+
+/* Runs all that follows the load.  Returns NULL, or why the run fails. */
+const char *ending_run(struct load *, const sigset_t *signals);
+
+/* --- members.c --- */
+
+/* Lists the store's nodes, and assigns `lanes` new clients to each. */
+void members_assign(struct load *, uint32_t lanes, const sigset_t *signals);
+/* Takes a reply to l->finder while l->members is set. */
+void members_take(struct load *, const struct answer *, const char *line, size_t len);
 
 /* --- load.c --- */
 
 /* Opens what a run needs; l->name is set in lockstep. */
 void load_open(struct load *);
+/* Replaces the clients by `lanes` new ones for each node.  A new client sends only to its node, and never pauses. */
+void load_assign_clients(struct load *, char (*node)[WIRE_NAME_BYTES_MAX + 1], size_t nodes, uint32_t lanes);
+/* Sends the pending requests, and takes the replies that arrive first, at most until `due_ns`. */
+void load_await(struct load *, uint64_t due_ns, const sigset_t *signals);
 /* Writes as much of l->out as the descriptor takes.  An error sets l->trouble. */
 void load_write(struct load *);
 /* What follows from the time and the answers that have come. */
@@ -182,5 +250,7 @@ uint64_t load_due(const struct load *);
 /* --- lockstep.c --- */
 
 void load_in_lockstep(struct load *, const sigset_t *signals);
+/* Reports that the load is idle until `due_ns`, and takes the next line. */
+void lockstep_await(struct load *, uint64_t due_ns, const sigset_t *signals);
 
 #endif

@@ -30,7 +30,7 @@ static void note_change(struct leftovers *s, uint32_t key, uint64_t number)
 
 void leftovers_start(struct leftovers *s, const struct op *op)
 {
-	if (!s->changes || op->kind == WORKLOAD_READ)
+	if (!s->changes || op->kind == WORKLOAD_READ || op->phase == PHASE_PROBE)
 		return;
 	if (!workload_is_txn(op->kind)) {
 		note_change(s, op->key, op->to);
@@ -73,7 +73,8 @@ void leftovers_check(struct leftovers *s, const struct op *op, const struct answ
 {
 	struct json_scan why;
 
-	if (!s->changes || s->found)
+	/* Only the final read of a counter is a check, and a sum is not one of the written values. */
+	if (!s->changes || s->found || (op->phase == PHASE_FINAL && op->kind == WORKLOAD_CHECK))
 		return;
 	if (op->kind == WORKLOAD_READ && a->read.p)
 		s->found = is_foreign(s, op->key, wire_alone(a->read.p, a->read.len, &why));

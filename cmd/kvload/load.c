@@ -21,7 +21,7 @@
 
 enum { ARRIVALS_NS = 20000, PLACE_PROCESSES = 1000000, PLACE_VALUES = 100000000 };
 
-volatile sig_atomic_t load_stopped;
+volatile sig_atomic_t load_stopped, load_cut_short;
 
 /* --- The run, whatever its time --- */
 
@@ -70,14 +70,14 @@ static void make_clients(struct load *l)
 	l->client = must_calloc(o->clients + 1, sizeof(*l->client));
 	l->micros = must_calloc((o->clients + 1) * micros, sizeof(*l->micros));
 	l->thinking = must_calloc(o->clients, sizeof(struct client *));
-	l->processes = o->place * PLACE_PROCESSES + o->clients * (o->workload.weight[WORKLOAD_LOCK] ? 2 : 1);
 	for (uint32_t i = 0; i <= o->clients; i++) {
-		l->client[i].process = o->place * PLACE_PROCESSES + i;
+		l->client[i].process = l->processes + i;
 		l->client[i].witness = l->client[i].process + o->clients;
 		l->client[i].op.client = client_number(l, &l->client[i]);
 		l->client[i].op.micro = l->micros + i * micros;
 		linked_queue_append(&l->list[CLIENT_IDLE], &l->client[i].link);
 	}
+	l->processes += (uint64_t)o->clients * (o->workload.weight[WORKLOAD_LOCK] ? 2 : 1);
 	l->finder = &l->client[o->clients];
 	client_move(l, l->finder, CLIENT_THINKING);
 }
@@ -93,11 +93,47 @@ void load_open(struct load *l)
 	l->workload = workload_new(&w);
 	if (workload_has_streams(&w))
 		l->cursors = cursors_new(w.keys, l->options->clients, splitmix_next(&l->draws));
+	if (l->options->strict && !l->options->exec && w.keys > FINAL_KEYS_MAX)
+		l->used_keys = must_calloc(w.keys / 8 + 1, 1);
+	l->processes = (uint64_t)l->options->place * PLACE_PROCESSES;
 	make_clients(l);
 	set_dests(l);
 	finder_init(l);
 	leftovers_init(&l->leftovers, l->options);
 	l->find_ns = l->now + l->options->timeout_ns;
+}
+
+static void free_clients_and_dests(struct load *l)
+{
+	for (size_t i = 0; i < l->dests; i++)
+		buf_release(&l->dest[i].text);
+	free(l->dest);
+	free(l->client);
+	free(l->micros);
+	free(l->thinking);
+	memset(l->list, 0, sizeof(l->list));
+	l->dests = l->thinkers = 0;
+}
+
+void load_assign_clients(struct load *l, char (*node)[WIRE_NAME_BYTES_MAX + 1], size_t nodes, uint32_t lanes)
+{
+	free_clients_and_dests(l);
+	l->assigned = *l->options;
+	l->assigned.clients = (uint32_t)nodes * lanes;
+	l->assigned.think_ns = 0;
+	l->assigned.node_count = nodes;
+	for (size_t i = 0; i < nodes; i++)
+		l->assigned.nodes[i] = node[i];
+	l->options = &l->assigned;
+	l->lanes = lanes;
+	/* With other names, the new clients share no session, lease or late reply with the old ones. */
+	l->prefix[l->prefix_len++] = 'f';
+	make_clients(l);
+	set_dests(l);
+	for (size_t i = 0; i < nodes; i++)
+		l->assigned.nodes[i] = l->dest[i].node;
+	for (uint32_t i = 0; i < l->assigned.clients; i++)
+		l->client[i].dest = i / lanes;
 }
 
 static void close_load(struct load *l)
@@ -111,12 +147,8 @@ static void close_load(struct load *l)
 	leftovers_release(&l->leftovers);
 	cursors_free(l->cursors);
 	workload_free(l->workload);
-	for (size_t i = 0; i < l->options->node_count || !i; i++)
-		buf_release(&l->dest[i]);
-	free(l->dest);
-	free(l->client);
-	free(l->micros);
-	free(l->thinking);
+	free_clients_and_dests(l);
+	free(l->used_keys);
 	line_release(&l->in);
 	buf_release(&l->out);
 }
@@ -137,6 +169,10 @@ static void begin_run(struct load *l)
 
 void load_step(struct load *l)
 {
+	if (load_cut_short && !l->over) {
+		l->over = true;
+		l->end_ns = earlier(l->end_ns, l->now);
+	}
 	finder_turn(l);
 	if (!l->began && l->dests && !l->probes.holding)
 		begin_run(l);
@@ -150,7 +186,9 @@ bool load_done(const struct load *l)
 {
 	if (load_stopped || l->trouble || (l->options->transcript && l->options->transcript->why))
 		return true;
-	return l->began && operation_over(l) && !l->holders && !l->list[CLIENT_ASKING].first &&
+	if (!l->began)
+		return l->over;
+	return operation_over(l) && !l->holders && !l->list[CLIENT_ASKING].first &&
 	       !l->list[CLIENT_RETRYING].first;
 }
 
@@ -193,9 +231,9 @@ static void read_in(struct load *l)
 			operation_answer(l, line, len);
 }
 
-static void await(struct load *l, const sigset_t *signals)
+static void await(struct load *l, uint64_t due, const sigset_t *signals)
 {
-	uint64_t due = load_due(l), wait = due > l->now ? due - l->now : 0;
+	uint64_t wait = due > l->now ? due - l->now : 0;
 	struct timespec patience;
 	struct pollfd fd[2] = {
 		{ .fd = l->options->in, .events = POLLIN },
@@ -229,7 +267,7 @@ static void in_real_time(struct load *l, const sigset_t *signals)
 		if (l->options->exec)
 			adapter_await(l, load_due(l), signals);
 		else
-			await(l, signals);
+			await(l, load_due(l), signals);
 		l->now = monotonic_ns();
 		/* For whoever looks on, and in case that we are killed. */
 		if (l->options->transcript && l->now - flushed_ns >= FLUSH_MS * LOAD_MS) {
@@ -240,6 +278,21 @@ static void in_real_time(struct load *l, const sigset_t *signals)
 }
 
 /* --- The whole --- */
+
+void load_await(struct load *l, uint64_t due_ns, const sigset_t *signals)
+{
+	if (l->options->exec) {
+		adapter_await(l, due_ns, signals);
+	} else if (l->options->lockstep) {
+		lockstep_await(l, due_ns, signals);
+	} else {
+		if (l->options->transcript)
+			transcript_flush(l->options->transcript);
+		load_write(l);
+		await(l, due_ns, signals);
+		l->now = monotonic_ns();
+	}
+}
 
 static uint64_t still_queued(const struct load *l)
 {
@@ -256,6 +309,7 @@ const char *load_run(const struct load_options *options, struct load_result *res
 {
 	struct load l = { .options = options, .result = result };
 	sigset_t wanted, before;
+	uint64_t load_end_ns;
 
 	*result = (struct load_result){ .ops = 0 };
 	line_init(&l.in, WIRE_LINE_BYTES_MAX);
@@ -267,17 +321,20 @@ const char *load_run(const struct load_options *options, struct load_result *res
 	sigemptyset(&wanted);
 	sigaddset(&wanted, SIGINT);
 	sigaddset(&wanted, SIGTERM);
+	if (options->strict)
+		sigaddset(&wanted, SIGUSR1);
 	sigprocmask(SIG_BLOCK, &wanted, &before);
 	if (options->lockstep)
 		load_in_lockstep(&l, &before);
 	else
 		in_real_time(&l, &before);
-	if (options->exec && !(options->transcript && options->transcript->why))
-		l.trouble = final_reads(&l, &before);
+	result->queued = still_queued(&l);
+	load_end_ns = l.now;
+	if ((options->exec || options->strict) && !l.trouble && !(options->transcript && options->transcript->why))
+		l.trouble = ending_run(&l, &before);
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	operation_abandon(&l);
-	series_end(options->series, l.now);
-	result->queued = still_queued(&l);
+	series_end(options->series, options->strict ? load_end_ns : l.now);
 	for (int i = 0; i < WORKLOAD_KINDS; i++)
 		histogram_merge(&result->all_ns, &result->latency_ns[i]);
 	result->leftovers = l.leftovers.found;

@@ -59,6 +59,7 @@ struct load_options {
 	size_t argc;
 	bool stay;                      /* it reads one operation per line */
 	uint64_t recovery_ns;           /* the least time that the final reads wait for a replica; or 0 */
+	bool strict;                    /* the run ends with reads at every node, and then with probes: see ending.c */
 	uint32_t place;                 /* among the loads that share the transcript, from 0 */
 	struct transcript *transcript;  /* NULL: none */
 	struct series *series;          /* NULL: none */
@@ -73,6 +74,7 @@ struct load_result {
 	uint64_t error[LOAD_CODES];     /* answers, by code */
 	uint64_t seconds_ns;            /* from the first measured operation to the last answer */
 	uint64_t gap_ns;                /* the longest time without an answer of the store */
+	bool has_gap;                   /* a strict run has warned that a node did not serve, or that no probe succeeded */
 	bool leftovers;                 /* a key had a value that this run did not write: see leftovers.h */
 	char first_src[WIRE_NAME_BYTES_MAX + 8];        /* who asked first; empty: nobody */
 	double first_s;                 /* when, in seconds from the beginning of the measurement */
@@ -84,5 +86,7 @@ const char *load_run(const struct load_options *, struct load_result *);
 
 /* A handler of SIGINT or SIGTERM sets this to its signal. load_run then starts nothing more, and returns at once. */
 extern volatile sig_atomic_t load_stopped;
+/* A handler of SIGUSR1 sets this in a strict run.  load_run then starts no more operations of the load. */
+extern volatile sig_atomic_t load_cut_short;
 
 #endif

@@ -13,9 +13,9 @@
 /* Where nothing is due, a wake-up now and then does no harm. */
 #define IDLE_NS (3600 * UINT64_C(1000000000))
 
-static void say_idle(struct load *l)
+static void say_idle(struct load *l, uint64_t due_ns)
 {
-	uint64_t due = earlier(load_due(l), l->now + IDLE_NS);
+	uint64_t due = earlier(due_ns, l->now + IDLE_NS);
 
 	wire_begin(&l->out, l->name, strlen(l->name), "net", 3);
 	buf_puts(&l->out, "\"type\":\"idle\",\"wake\":");
@@ -53,38 +53,52 @@ static void take_line(struct load *l, const char *line, size_t len)
 		load_open(l);
 	}
 	operation_answer(l, line, len);
-	load_step(l);
-	if (load_done(l))
-		return;
-	say_idle(l);
-	load_write(l);
 }
 
-/* False: a signal came, or there is no more. */
-static bool read_more(struct load *l, const sigset_t *signals)
+static void read_more(struct load *l, const sigset_t *signals)
 {
 	struct pollfd fd = { .fd = l->options->in, .events = POLLIN };
 	ssize_t got;
 
 	if (ppoll(&fd, 1, NULL, signals) < 0)
-		return !load_stopped;
+		return;
 	got = line_read(&l->in, l->options->in);
 	if (got < 0 && errno != EINTR && errno != EAGAIN)
 		l->trouble = strerror(errno);
-	return got;
+	l->input_ended = !got;
+}
+
+/* Returns false if no line will come. */
+static bool take_next_line(struct load *l, const sigset_t *signals)
+{
+	enum line_status status;
+	char *line;
+	size_t len;
+
+	while (!(status = line_next(&l->in, &line, &len))) {
+		if (load_is_broken_off(l))
+			return false;
+		read_more(l, signals);
+	}
+	take_line(l, status == LINE_WHOLE ? line : "", status == LINE_WHOLE ? len : 0);
+	return true;
+}
+
+void lockstep_await(struct load *l, uint64_t due_ns, const sigset_t *signals)
+{
+	say_idle(l, due_ns);
+	load_write(l);
+	take_next_line(l, signals);
 }
 
 void load_in_lockstep(struct load *l, const sigset_t *signals)
 {
-	enum line_status status;
-	bool more = true;
-	char *line;
-	size_t len;
-
-	while (more && !load_done(l)) {
-		more = read_more(l, signals);
-		while (!load_done(l) && (status = line_next(&l->in, &line, &len)))
-			take_line(l, status == LINE_WHOLE ? line : "", status == LINE_WHOLE ? len : 0);
+	while (!load_done(l) && take_next_line(l, signals)) {
+		load_step(l);
+		if (load_done(l))
+			break;
+		say_idle(l, load_due(l));
+		load_write(l);
 	}
 	if (!l->workload)
 		load_open(l);

@@ -40,6 +40,8 @@ static const struct opt options[] = {
 	  "selects registers, sets, queues, locks, streams or transactions (default load: 10 per second on 3 keys)",
 	  OPT_FILE, NULL, "Any other system" },
 	{ LOAD_OPT_STAY, "stay", NULL, "keep ADAPTER running; it reads one operation per line", OPT_TEXT, NULL, NULL },
+	{ LOAD_OPT_STRICT, "strict", NULL, "after the load, read every key at every node, and then probe with writes; "
+	  "fail if a node does not serve, or if no write succeeds", OPT_TEXT, NULL, "Recovery" },
 	{ LOAD_OPT_RECOVERY, "recovery", "T", "wait at least T for a failing or lagging replica in the final reads",
 	  OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_CLIENTS, "clients", "N", "simulate N concurrent clients (default 1)", OPT_TEXT, NULL, "Load" },
@@ -85,6 +87,8 @@ static const struct opt_guess guesses[] = {
 	{ 0 },
 };
 
+static const struct opt_abbreviation abbreviations[] = { { "st", "stay" }, { 0 } };
+
 static const struct opt_tool tool = {
 	.name = "kvload",
 	.usage = "kvload -s ADDR [options]\nkvload --exec ADAPTER [options]\n"
@@ -93,9 +97,11 @@ static const struct opt_tool tool = {
 		   "The results are a table on a terminal, and a JSON object otherwise.",
 	.options = options,
 	.count = sizeof options / sizeof *options,
-	.ending = "Exit status: 0 success, 1 no write or no final read of --exec succeeded, 2 usage error, "
-		  "3 invalid plot data or adapter output, 4 no connection, no reply or a failed write.  See kvload(1).",
+	.ending = "Exit status: 0 success, 1 no write or no final read of --exec succeeded, or --strict found a gap, "
+		  "2 usage error, 3 invalid plot data or adapter output, 4 no connection, no reply or a failed write.  "
+		  "See kvload(1).",
 	.guesses = guesses,
+	.abbreviations = abbreviations,
 	.brief = {
 		.summary = "Simulate concurrent clients of a key-value store.  Measure throughput and\n"
 			   "latency, or record a history for lincheck.",
@@ -116,6 +122,11 @@ static void on_signal(int sig)
 		raise(sig);
 	}
 	load_stopped = sig;
+}
+
+static void on_cut_short(int sig)
+{
+	load_cut_short = sig;
 }
 
 /* --- The server --- */
@@ -251,12 +262,14 @@ static void close_series(const struct load_setup *s, FILE *rows, const struct lo
 	plot_script(s->plot, s->plot_trace, PLOT_PATIENCE_MS);
 }
 
-static void catch_signals(void)
+static void catch_signals(bool strict)
 {
 	struct sigaction action = { .sa_handler = on_signal };
 
 	sigaction(SIGINT, &action, NULL);
 	sigaction(SIGTERM, &action, NULL);
+	if (strict)
+		sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = on_cut_short, .sa_flags = SA_RESTART }, NULL);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGCHLD, SIG_DFL);       /* if it is ignored, the adapters' exit statuses are lost */
 }
@@ -291,6 +304,8 @@ static _Noreturn void end(const struct load_setup *s, const struct load_result *
 	}
 	if (!r->ops && !s->load.exec)
 		die_of_server(s, r, "no operation completed");
+	if (r->has_gap && s->fails_on_gap)
+		die(EXIT_NO, "'%s': the run fails under --strict, because it did not show a full recovery", s->server);
 	finish(EXIT_DONE);
 }
 
@@ -312,7 +327,7 @@ int main(int argc, char **argv)
 		finish(EXIT_DONE);
 	}
 	check_files(&setup);
-	catch_signals();
+	catch_signals(setup.load.strict);
 	if (!setup.load.exec)
 		connect_server(&setup);
 	open_history(&setup, &history);

@@ -12,71 +12,7 @@
 
 enum { STATUS_EVERY_MS = 10 };
 
-/* --- Requests --- */
-
-void operation_put_src(struct load *l, const struct client *c)
-{
-	buf_add(&l->out, "{\"src\":\"", 8);
-	buf_add(&l->out, l->prefix, l->prefix_len);
-	buf_u64(&l->out, (uint64_t)(c - l->client));
-}
-
-void operation_address(struct load *l, const struct client *c)
-{
-	operation_put_src(l, c);
-	buf_add(&l->out, l->dest[c->dest].at, l->dest[c->dest].len);
-}
-
-void operation_set_dest(struct buf *dest, const char *node, size_t len)
-{
-	buf_clear(dest, 1 << 10);
-	buf_puts(dest, "\",\"dest\":");
-	wire_put_string(dest, node, len);
-	buf_puts(dest, ",\"body\":{");
-}
-
-static bool has_session(const struct load *l, const struct client *c)
-{
-	return l->options->sessions && c->op.kind != WORKLOAD_READ && (c->op.kind != WORKLOAD_LOCK || c->op.stage == LOCK_HELD);
-}
-
-void operation_put_id(struct load *l, const struct client *c, uint32_t number)
-{
-	buf_putc(&l->out, '"');
-	buf_add(&l->out, l->prefix, l->prefix_len);
-	buf_u64(&l->out, (uint64_t)(c - l->client));
-	buf_putc(&l->out, '.');
-	buf_u64(&l->out, number);
-	buf_puts(&l->out, l->id_suffix);
-	buf_putc(&l->out, '"');
-}
-
-static void put_session(struct load *l, const struct client *c)
-{
-	buf_puts(&l->out, ",\"session\":");
-	operation_put_id(l, c, c->session);
-	buf_puts(&l->out, ",\"seq\":");
-	buf_u64(&l->out, c->seq);
-	if (l->options->epoch_ns) {
-		buf_puts(&l->out, ",\"stamp\":");
-		buf_u64(&l->out, (l->options->epoch_ns + c->began_ns) / 1000);
-	}
-}
-
-void operation_ask(struct load *l, struct client *c)
-{
-	c->dest = l->dests > 1 ? (uint32_t)workload_below(&l->draws, l->dests) : 0;
-	c->msg_id++;
-	operation_address(l, c);
-	if (c->op.kind == WORKLOAD_LOCK)
-		lock_put(l, c);
-	else
-		workload_put(l->workload, &c->op, c->msg_id, &l->out);
-	if (has_session(l, c))
-		put_session(l, c);
-	buf_add(&l->out, "}}\n", 3);
-	client_move(l, c, CLIENT_ASKING);
-}
+/* --- The leader --- */
 
 static void ask_leader(struct load *l)
 {
@@ -129,7 +65,7 @@ bool operation_over(const struct load *l)
 {
 	const struct load_options *o = l->options;
 
-	if (load_stopped || (o->ops && l->begun >= o->ops))
+	if (load_stopped || l->over || (o->ops && l->begun >= o->ops))
 		return true;
 	if (!o->rate)
 		return l->now >= l->end_ns;
@@ -168,6 +104,33 @@ void operation_start(struct load *l, struct client *c)
 	(l->options->exec ? adapter_ask : operation_ask)(l, c);
 }
 
+static void start_new(struct load *l, struct client *c)
+{
+	c->lease += c->op.kind == WORKLOAD_LOCK;
+	if (has_session(l, c))
+		c->seq++;
+	operation_start(l, c);
+}
+
+void operation_start_unmeasured(struct load *l, struct client *c)
+{
+	l->thinkers = 0;
+	c->measured = false;
+	c->began_ns = l->now;
+	c->op.phase = l->phase;
+	if (l->lanes)
+		operation_note_node(c, l->dest[c->dest].node);
+	start_new(l, c);
+}
+
+static void note_keys(uint8_t *used, const struct op *op)
+{
+	if (!workload_is_txn(op->kind))
+		used[op->key / 8] |= 1 << op->key % 8;
+	for (uint32_t i = 0; workload_is_txn(op->kind) && i < op->micros; i++)
+		used[op->micro[i].key / 8] |= 1 << op->micro[i].key % 8;
+}
+
 static bool begin(struct load *l, struct client *c)
 {
 	if (!may_begin(l, &c->began_ns))
@@ -177,13 +140,12 @@ static bool begin(struct load *l, struct client *c)
 	if (c->op.kind == WORKLOAD_POLL)
 		cursors_aim(l->cursors, &c->op);
 	c->measured = c->began_ns >= l->measure_ns;
-	c->lease += c->op.kind == WORKLOAD_LOCK;
-	if (has_session(l, c))
-		c->seq++;
+	if (l->used_keys)
+		note_keys(l->used_keys, &c->op);
 	l->begun += c->measured;
 	if (!*l->result->first_src)
 		note_first(l, c);
-	operation_start(l, c);
+	start_new(l, c);
 	return true;
 }
 
@@ -262,7 +224,8 @@ static void end_answered(struct load *l, struct client *c, const struct answer *
 	if (c->measured)
 		record(l, c);
 	l->last_answer_ns = l->now;
-	c->failing &= c->op.kind == WORKLOAD_ADMIN;
+	if (c->op.kind != WORKLOAD_ADMIN)
+		c->failing = c->op.phase == PHASE_PROBE && a->code != ANSWER_OK;
 	go_on(l, c);
 }
 
@@ -348,11 +311,15 @@ void operation_answer(struct load *l, const char *line, size_t len)
 {
 	struct answer a;
 	struct client *c;
-	bool reads, wanted = l->options->transcript || l->options->workload.weight[WORKLOAD_LOCK];
+	bool reads, wanted = l->options->transcript || l->members || l->options->workload.weight[WORKLOAD_LOCK];
 
 	if (!answer_read(&a, line, len, l->prefix, l->prefix_len, wanted) || a.client > l->options->clients)
 		return;
 	c = &l->client[a.client];
+	if (c == l->finder && l->members) {
+		members_take(l, &a, line, len);
+		return;
+	}
 	if (c == l->finder && l->probes.enabled) {
 		finder_take(l, &a, line, len);
 		return;
@@ -364,6 +331,9 @@ void operation_answer(struct load *l, const char *line, size_t len)
 		take_leader(l, line, len);
 		return;
 	}
+	/* A client that is assigned to a node tests that node, even if another one replies for it. */
+	if (l->options->transcript && strcmp(a.src, "net") != 0 && !(l->lanes && *c->node))
+		operation_note_node(c, a.src);
 	/* It may have happened; what it has read we are not told. */
 	reads = c->op.kind == WORKLOAD_READ || workload_is_txn(c->op.kind);
 	if (l->options->transcript && reads && a.code == ANSWER_OK && !a.read.p)
@@ -421,7 +391,7 @@ static void ask_again(struct load *l)
 	struct client *c;
 
 	while ((c = LINKED_FIRST(&l->list[CLIENT_RETRYING], struct client, link)) && l->now >= c->asked_ns + l->options->retry_ns) {
-		if (load_stopped || l->now >= c->until_ns || (l->now >= l->end_ns && !c->open))
+		if (load_stopped || l->now >= c->until_ns || ((l->over || l->now >= l->end_ns) && !c->open))
 			end_without(l, c, WIRE_UNAVAILABLE);
 		else
 			send_again(l, c);
@@ -436,6 +406,15 @@ void operation_turn(struct load *l)
 		ask_leader(l);
 	if (l->began)
 		begin_idle(l);
+}
+
+void operation_give_up(struct load *l, struct client *c)
+{
+	if (!client_is_busy(c))
+		return;
+	adapter_stop(c, false);
+	c->open |= c->state == CLIENT_ASKING;
+	end_without(l, c, c->open ? ANSWER_OK : WIRE_UNAVAILABLE);
 }
 
 void operation_abandon(struct load *l)

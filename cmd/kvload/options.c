@@ -27,16 +27,18 @@
 
 enum { ZIPF_MILLIONTHS = 990000, ZIPF_MAX_MILLIONTHS = 10000000, LOCKSTEP_THINK_MS = 10, EXEC_RATE = 10 };
 
-/* The defaults, and what FAULTLINE_LOCKSTEP and FAULTLINE_SEED ask for. */
+/* The defaults, and what FAULTLINE_LOCKSTEP, FAULTLINE_SEED and FAULTLINE_STRICT ask for. */
 static void set_defaults(struct load_setup *s)
 {
 	const char *lockstep = getenv("FAULTLINE_LOCKSTEP"), *seed = getenv("FAULTLINE_SEED");
+	const char *strict = getenv("FAULTLINE_STRICT");
 
 	*s = (struct load_setup){
 		.interval_ns = SECOND,
 		.load = {
 			.clients = 1, .timeout_ns = 5 * SECOND, .retry_ns = 5 * MS, .resend_ns = SECOND,
 			.lockstep = lockstep && !strcmp(lockstep, "1"),
+			.strict = strict && *strict && strcmp(strict, "0") != 0,
 			.workload = { .weight = { 50, 50 }, .value_bytes = 64, .txn_ops = 4 },
 		},
 	};
@@ -185,6 +187,7 @@ static void take(struct load_setup *s, int id, const struct opt_state *o)
 	case LOAD_OPT_EXEC: l->exec = o->argument; break;
 	case LOAD_OPT_STAY: l->stay = true; break;
 	case LOAD_OPT_RECOVERY: l->recovery_ns = duration_option(o, MS, HOUR); break;
+	case LOAD_OPT_STRICT: l->strict = s->fails_on_gap = true; break;
 	case 's': s->server = o->argument; break;
 	case 'o': s->output = o->argument; break;
 	case LOAD_OPT_TO: s->to = o->argument; check_name(o, s->to, WIRE_NAME_BYTES_MAX); break;
@@ -386,8 +389,8 @@ void load_setup_read(struct load_setup *s, struct opt_state *o)
 		settle_exec(s);
 	else if (l->stay)
 		die_usage("--stay needs --exec");
-	else if (l->recovery_ns)
-		die_usage("--recovery needs --exec");
+	else if (l->recovery_ns && !l->strict)
+		die_usage("--recovery needs --exec or --strict");
 	for (enum workload_kind kind = 0; kind < WORKLOAD_KINDS && !l->exec; kind++)
 		if (w->weight[kind] && workload_needs_adapter(kind))
 			die_usage("--mix %s needs --exec", workload_kind_name[kind]);

@@ -13,7 +13,7 @@ enum load_option {
 	LOAD_OPT_MIX, LOAD_OPT_TXN_OPS, LOAD_OPT_TAGS, LOAD_OPT_KEYS, LOAD_OPT_DISTRIBUTION, LOAD_OPT_KEY_BYTES,
 	LOAD_OPT_VALUE_BYTES, LOAD_OPT_VALUES, LOAD_OPT_FIRST_VALUE, LOAD_OPT_SEED, LOAD_OPT_LOCKSTEP, LOAD_OPT_NAME, LOAD_OPT_HISTORY,
 	LOAD_OPT_PLOT, LOAD_OPT_PLOT_TRACE, LOAD_OPT_INTERVAL, LOAD_OPT_REDRAW, LOAD_OPT_EXEC, LOAD_OPT_STAY,
-	LOAD_OPT_RECOVERY,
+	LOAD_OPT_RECOVERY, LOAD_OPT_STRICT,
 };
 
 struct load_setup {
@@ -21,6 +21,7 @@ struct load_setup {
 	const char *server, *output, *history, *plot, *plot_trace;
 	uint64_t interval_ns;
 	bool leader, seeded, thought, valued, arrivals, resend, redraw; /* these were given */
+	bool fails_on_gap;              /* --strict was given */
 	const char *to, *not_exec;      /* not_exec: the name of a given option that does not apply to --exec */
 	char *node_text;                /* the list of --nodes, cut up */
 };

@@ -107,6 +107,12 @@ void transcript_add(struct transcript *t, const struct workload *w, const struct
 		wire_put_string(b, t->host, strlen(t->host));
 		buf_printf(b, ",\"adapter\":%ju", (uintmax_t)op->client);
 	}
+	if (op->node && *op->node && (type != HISTORY_LINE_INVOKE || op->phase != PHASE_LOAD)) {
+		buf_puts(b, ",\"node\":");
+		wire_put_string(b, op->node, strlen(op->node));
+	}
+	if (op->phase != PHASE_LOAD)
+		buf_puts(b, op->phase == PHASE_PROBE ? ",\"probe\":true" : ",\"final\":true");
 	if (op->kind == WORKLOAD_ADMIN)
 		buf_puts(b, ",\"operator_action\":true");
 	wire_put_unless_zero(b, "clock", t->place);

@@ -1,25 +1,11 @@
 /* workload: see workload.h */
-#include "cmd/kvload/workload.h"
-#include "cmd/kvload/zipf.h"
+#include "cmd/kvload/workload_state.h"
 #include "lib/base/err.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-enum { ADDED_MAX = 9 };
-
-struct workload {
-	struct workload_options options;
-	uint64_t state;
-	uint32_t weights;               /* their sum */
-	uint64_t value;                 /* the last number given to one */
-	struct zipf zipf;
-	uint64_t stride;                /* ranks to keys: next to each other in rank, far from each other as keys */
-	uint64_t *acknowledged;         /* by key: the number of the last value known to be there; for cas and check */
-	uint32_t *appends;              /* by key: how many were drawn; only for append */
-	uint32_t *counters;             /* by key: which counter it is; only for check */
-	char filler[];                  /* value_bytes */
-};
+enum { ADDED_MAX = 9, PROBE_KEY_DIGITS = 9 };
 
 const char *const workload_kind_name[WORKLOAD_KINDS] = {
 	"read", "write", "cas", "delete", "txn", "append", "check", "lock", "add", "enqueue", "dequeue",
@@ -109,11 +95,6 @@ static uint64_t draw_value(struct workload *w)
 	return w->options.values ? 1 + workload_below(&w->state, w->options.values) : ++w->value;
 }
 
-static uint32_t list_appends(const struct workload *w)
-{
-	return w->options.adapter ? WORKLOAD_ADAPTER_APPENDS : WORKLOAD_LIST_APPENDS;
-}
-
 static void draw_micros(struct workload *w, struct op *op)
 {
 	op->micros = 1 + (uint32_t)workload_below(&w->state, w->options.txn_ops);
@@ -201,30 +182,9 @@ void workload_draw(struct workload *w, struct op *op)
 		op->owner = ++w->value;
 }
 
-uint32_t workload_lists(const struct workload *w, uint32_t key)
-{
-	return w->appends && w->appends[key] ? (w->appends[key] - 1) / list_appends(w) + 1 : 1;
-}
-
-void workload_read(struct workload *w, struct op *op, uint32_t key, uint32_t list)
-{
-	*op = (struct op){ .kind = WORKLOAD_READ, .key = key, .micro = op->micro, .client = op->client };
-	if (w->appends) {
-		op->kind = WORKLOAD_APPEND;
-		op->micro[op->micros++] = (struct micro){ .does = MICRO_READS, .key = key, .list = list };
-	} else if (workload_has_queues(&w->options)) {
-		op->kind = WORKLOAD_DEQUEUE;
-	} else if (workload_has_streams(&w->options)) {
-		op->kind = WORKLOAD_POLL;
-	} else if (w->options.weight[WORKLOAD_LOCK]) {
-		op->kind = WORKLOAD_LOCK;
-		op->owner = ++w->value;
-	}
-}
-
 void workload_done(struct workload *w, const struct op *op)
 {
-	if (!w->acknowledged)
+	if (!w->acknowledged || op->phase == PHASE_PROBE)
 		return;
 	for (uint32_t i = 0; (op->kind == WORKLOAD_TXN || op->kind == WORKLOAD_CHECK) && i < op->micros; i++)
 		if (op->micro[i].does == MICRO_WRITES || op->micro[i].does == MICRO_DELETES)
@@ -253,9 +213,17 @@ static void put_digits(char *out, size_t len, uint64_t x)
 	}
 }
 
+/* The key of the probes keeps all its digits, and has room for a letter. */
+static size_t key_bytes(const struct workload *w, uint32_t key)
+{
+	size_t least = key == WORKLOAD_PROBE_KEY ? PROBE_KEY_DIGITS + !w->options.adapter : 0;
+
+	return w->options.key_bytes > least ? w->options.key_bytes : least;
+}
+
 static void put_key(const struct workload *w, uint32_t key, struct buf *b)
 {
-	size_t len = w->options.key_bytes;
+	size_t len = key_bytes(w, key);
 	char *out;
 
 	buf_putc(b, '"');
@@ -271,7 +239,7 @@ static void put_key(const struct workload *w, uint32_t key, struct buf *b)
 static void put_other_key(const struct workload *w, char letter, uint32_t key, uint32_t which, struct buf *b)
 {
 	put_key(w, key, b);
-	b->at[b->len - 1 - w->options.key_bytes] = letter;
+	b->at[b->len - 1 - key_bytes(w, key)] = letter;
 	if (!which)
 		return;
 	b->at[b->len - 1] = '.';
@@ -330,7 +298,7 @@ static void put_micro(const struct workload *w, const struct micro *m, bool list
 	static const char *const f[] = { "[\"r\",", "[\"w\",", "[\"d\",", "[\"add\",", "[\"is\",", "[\"missing\"," };
 
 	buf_puts(b, list && m->does ? "[\"append\"," : f[m->does]);
-	if (list || m->does == MICRO_ADDS)
+	if (list || m->counter || m->does == MICRO_ADDS)
 		put_other_key(w, list ? 'l' : 'c', m->key, m->list, b);
 	else
 		put_key(w, m->key, b);

@@ -43,6 +43,7 @@ enum {
 	WORKLOAD_KEY_BYTES_MAX = 1 << 10,
 	WORKLOAD_VALUE_BYTES_MAX = 1 << 20,
 	WORKLOAD_KEYS_MAX = 1 << 28,
+	WORKLOAD_PROBE_KEY = WORKLOAD_KEYS_MAX,        /* no load uses it */
 	WORKLOAD_TXN_OPS_MAX = 64,
 	WORKLOAD_LIST_APPENDS = 256,
 	WORKLOAD_ADAPTER_APPENDS = 32,
@@ -76,6 +77,7 @@ struct micro {
 	enum micro_does { MICRO_READS, MICRO_WRITES, MICRO_DELETES, MICRO_ADDS, MICRO_IS, MICRO_MISSING } does;   /* WRITES: or appends */
 	uint32_t key;
 	uint32_t list;                  /* of a list or a counter: which one of the key */
+	bool counter;                   /* READS: of a counter */
 	uint64_t to;                    /* or what it has to be, or what is added */
 };
 
@@ -84,6 +86,9 @@ enum lock_stage {
 	LOCK_ASKED, LOCK_QUEUED, LOCK_HELD, LOCK_EXPIRED,
 	LOCK_IN_DOUBT,                  /* an adapter may still hold it: see locks.c */
 };
+
+/* The parts of a strict run.  Any other run has only the first. */
+enum phase { PHASE_LOAD, PHASE_FINAL, PHASE_PROBE };
 
 struct op {
 	enum workload_kind kind;
@@ -96,6 +101,8 @@ struct op {
 	uint64_t owner;                 /* of an adapter's lock: unique for each attempt */
 	const char *action;             /* ADMIN: its name */
 	bool overdue;                   /* POLL, whose position is `from`: an empty result is an anomaly */
+	enum phase phase;
+	const char *node;               /* for the history: the node that replied, or else got the request; or empty, or NULL */
 };
 
 static inline bool workload_is_unlock(const struct op *op)
@@ -136,10 +143,12 @@ void workload_free(struct workload *);
 
 void workload_draw(struct workload *, struct op *);
 
-/* Returns how many lists have had this key.  A key of a register or a set counts as one. */
-uint32_t workload_lists(const struct workload *, uint32_t key);
-/* Makes the operation a read of the key, or of that list of the key.  A queue gets a dequeue, a stream a poll, and a lock a lock. */
-void workload_read(struct workload *, struct op *, uint32_t key, uint32_t list);
+/* Returns how many objects have had this key: its lists, its counters, its lock, and its register, set, queue or stream. */
+uint32_t workload_objects(const struct workload *, uint32_t key);
+/* Makes the operation a read of that object of the key.  A queue gets a dequeue, a stream a poll, and a lock a lock. */
+void workload_read(struct workload *, struct op *, uint32_t key, uint32_t object);
+/* Makes the operation a write that overwrites nothing of any load.  Returns false if the mix has no such write. */
+bool workload_probe(struct workload *, struct op *);
 
 /* It is known to have happened. */
 void workload_done(struct workload *, const struct op *);

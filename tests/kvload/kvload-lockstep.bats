@@ -128,11 +128,11 @@ ms=000000
 	} | in_lockstep --mix read --keys 1 --key-bytes 1 --history h
 	cat >expected <<-'END'
 		{"process":0,"type":"invoke","f":"read","key":"0","value":null,"time":0}
-		{"process":0,"type":"ok","f":"read","key":"0","value":{"a":[1, 2]},"time":1000000}
+		{"process":0,"type":"ok","f":"read","key":"0","value":{"a":[1, 2]},"node":"n1","time":1000000}
 		{"process":0,"type":"invoke","f":"read","key":"0","value":null,"time":1000000}
-		{"process":0,"type":"ok","f":"read","key":"0","value":7,"time":2000000}
+		{"process":0,"type":"ok","f":"read","key":"0","value":7,"node":"n1","time":2000000}
 		{"process":0,"type":"invoke","f":"read","key":"0","value":null,"time":2000000}
-		{"process":0,"type":"fail","f":"read","key":"0","value":null,"code":20,"time":3000000}
+		{"process":0,"type":"fail","f":"read","key":"0","value":null,"code":20,"node":"n1","time":3000000}
 		{"process":0,"type":"invoke","f":"read","key":"0","value":null,"time":3000000}
 		{"process":0,"type":"info","f":"read","key":"0","value":null,"time":3000000}
 	END
@@ -239,7 +239,7 @@ ms=000000
 		answer 3$ms 0 3 txn_ok
 	} | in_lockstep --mix append --keys 1 --key-bytes 2 --txn-ops 1 --history h
 	assert_equal "$(sed -n 1p h)" '{"process":0,"type":"invoke","f":"txn","value":[["r","l0",null]],"time":0}'
-	assert_equal "$(sed -n 2p h)" '{"process":0,"type":"ok","f":"txn","value":[["r","l0",[1,2]]],"time":1000000}'
+	assert_equal "$(sed -n 2p h)" '{"process":0,"type":"ok","f":"txn","value":[["r","l0",[1,2]]],"node":"n1","time":1000000}'
 	assert_equal "$(summary h | tail -n +3)" $'0 invoke txn\n0 fail txn 30\n0 invoke txn\n0 info txn 13\n1 invoke txn\n1 info txn'
 }
 
