@@ -38,7 +38,7 @@ enum option {
 	OPT_CUT_AT, OPT_PLAN, OPT_CHECK_PLAN, OPT_NEMESIS, OPT_EVERY, OPT_CHAIN, OPT_HEAL_AFTER, OPT_CALM, OPT_SEED, OPT_TRACE, OPT_REPLAY,
 	OPT_LOCKSTEP, OPT_TWICE, OPT_VIRTUAL, OPT_HOSTS, OPT_LOOK, OPT_CLIENT, OPT_SCRATCH, OPT_LOSE_UNSYNCED,
 	OPT_DISK, OPT_START, OPT_READY,
-	OPT_REQUESTS, OPT_JUDGE, OPT_KEEP, OPT_SEEDS, OPT_JOBS, OPT_DRAW, OPT_SHRINK, OPT_STOP, OPT_KEEP_GOING,
+	OPT_REQUESTS, OPT_JUDGE, OPT_KEEP, OPT_SEEDS, OPT_JOBS, OPT_DRAW, OPT_SHRINK, OPT_STOP, OPT_KEEP_GOING, OPT_STRICT,
 	OPT_TCP, OPT_PROXIES, OPT_MAELSTROM, OPT_SERVICE, OPT_WORKLOAD,
 };
 
@@ -124,6 +124,7 @@ static const struct opt options[] = {
 	{ OPT_STOP, "stop", NULL, .help = "stop the processes at --until, for a debugger" },
 	{ OPT_REQUESTS, "requests", "N", .help = "close the input of each --client after N requests" },
 	{ OPT_JUDGE, "judge", "COMMAND", .help = "run COMMAND in the run's directory, and fail if it fails" },
+	{ OPT_STRICT, "strict", NULL, .help = "check the recovery, and fail if the run leaves a gap in its coverage" },
 	{ OPT_KEEP, "keep", "DIR", .help = "copy the run's directory to DIR", OPT_DIRECTORY },
 	{ OPT_SEEDS, "seeds", "RANGE", .help = "run seeds such as 1-1000 or 7,12-40 until one fails", OPT_LIST,
 	  .heading = "Seed search" },
@@ -293,6 +294,7 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case OPT_DISK: net->virtual_time.ext4 = opt_choice(o, "model", o->argument, disks); break;
 	case OPT_REQUESTS: net->virtual_time.requests = opt_number(o, 1, WIRE_NUMBER_MAX); break;
 	case OPT_JUDGE: net->trial.judge = opt_last(o, net->trial.judge); break;
+	case OPT_STRICT: net->trial.strict = true; break;
 	case OPT_KEEP: net->trial.keep = o->argument; break;
 	case OPT_STOP: net->virtual_time.stop = true; break;
 	case OPT_TCP: net_setup_tcp(setup, o); break;

@@ -41,7 +41,7 @@ static const struct use { const char *options; unsigned modes, ignored; } uses[]
 	{ "no-hints", .modes = HUB | NODES },
 	{ "restart workload", .modes = NODES },
 	{ "supervise", .modes = REAL },
-	{ "keep", .modes = REAL_WORKLOAD | VIRTUAL_TIME },
+	{ "keep strict", .modes = REAL_WORKLOAD | VIRTUAL_TIME },
 	{ "lockstep virtual hosts look-cost twice client requests scratch lose-unsynced stop judge fault-chain",
 	  .modes = VIRTUAL_TIME },
 	{ "start ready disk seeds jobs draw shrink keep-going", .modes = VIRTUAL_TIME },
@@ -55,7 +55,7 @@ static const struct { const char *options, *needed; } needs[] = {
 };
 
 static const struct { const char *option, *others; } conflicts[] = {
-	{ "hosts", "members drain requests fault-chain maelstrom service workload tcp" },
+	{ "hosts", "drain requests fault-chain maelstrom service workload tcp" },
 	{ "proxies", "node group peer service maelstrom workload" },
 	{ "seeds", "seed trace replay" },
 	{ "replay", "seed nemesis plan link loss delay duplicate reorder corrupt truncate rate heal-after calm" },

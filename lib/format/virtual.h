@@ -47,6 +47,8 @@ enum { VIRTUAL_LOOK_NS = 10000, VIRTUAL_POLL_NS_MAX = 5000000 };
  * lines on stdin and stdout are then packets, which simtime itself reads and writes.
  */
 #define VIRTUAL_HOSTS_ENV "FAULTLINE_HOSTS"
+/* A connection request or a datagram of an adapter of kvload has this field, with its FAULTLINE_CLIENT plus 1. */
+#define VIRTUAL_OWNER_KEY ",\"owner\":"
 /* A packet with this text is a delayed acknowledgment. It can wait for the receiver's next turn, up to 40 ms. */
 #define VIRTUAL_DELAYED "\"type\":\"ack\",\"delayed\":1"
 enum { VIRTUAL_DELAYED_NS = 40000000 };

@@ -149,6 +149,6 @@ causes() {
 		run -0 --separate-stderr netfault --hosts -n 'n1=exec sleep 9' --client c1=./client --plan plan --seeds 1-3 --jobs $jobs
 		assert_line --index 1 --partial 'never fired'
 		assert_line --index 2 --regexp '^  warning +seed 2 and 1 more: client 2 never succeeded'
-		assert_equal "${#lines[@]}" 3
+		refute_line --index 3 --partial never
 	done
 }

@@ -279,7 +279,7 @@ fail_flush() {
 	fail_flush pass
 	echo '{"at":"2500ms","type":"kill","node":"n1","for":"100ms"}' >>plan
 	run -0 timeout 300 netfault --hosts --seeds 1 --plan plan --until 5s -n 1 -- ./node
-	assert_line --partial 'warning: no power failure followed an EIO in 1 of 1 seed'
+	assert_line --partial '1 of 1 seed: no power failure followed an EIO'
 	crash_at 3s
 	run -0 timeout 300 netfault --hosts --seeds 1 --plan plan --until 5s -n 1 -- ./node
 	refute_line --partial 'warning: no power failure'

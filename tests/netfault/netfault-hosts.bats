@@ -41,7 +41,7 @@ messages() {
 }
 
 @test "options for JSON nodes or real time are refused with --hosts" {
-	for option in '--members n1' '--drain 1s' '--requests 1' '--fault-chain 2' --maelstrom '--service lin-kv' \
+	for option in '--drain 1s' '--requests 1' '--fault-chain 2' --maelstrom '--service lin-kv' \
 		'--workload echo' '--listen unix:x' '--peer p=unix:x' '--tcp 0=unix:x' --supervise; do
 		# shellcheck disable=SC2086
 		run -2 hosts -n 1 --client c1=true --nemesis crash $option -- true

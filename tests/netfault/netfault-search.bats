@@ -199,7 +199,7 @@ chosen() {
 }
 
 @test "--seeds reports the warnings of seeds that pass" {
-	run -0 netfault --virtual --seeds 3-5 --workload txn-rw-register:time=2s,level=read-committed -n 1 \
+	run -0 --separate-stderr netfault --virtual --seeds 3-5 --workload txn-rw-register:time=2s,level=read-committed -n 1 \
 		-- "${quirks[@]}" txn-rw-register 'store.clear()' </dev/null
 	assert_line --index 0 "3 seeds, none fails; 3 passed with a warning, first seed 3"
 	assert_line --index 1 --regexp '^  warning '

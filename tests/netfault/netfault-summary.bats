@@ -21,14 +21,14 @@ setup() {
 	END
 	chmod +x record
 	printf '{"at":"%s","type":"crash","node":"n1","for":"1s"}\n' 2s 4s >plan
-	read='"f":"read"' write='"f":"write","value":1'
+	read='"f":"read"' write='"f":"write","value":1' no_write='no write was acknowledged before a fault'
 }
 
-# search [OPTION...]: searches two seeds.  `summary` gets stderr, without the notice of a system that forbids namespaces.
+# search [OPTION...]: searches two seeds.  `summary` gets the counts on stderr, without the notice of a system that forbids namespaces.
 search() {
 	run -0 --separate-stderr timeout 300 netfault --hosts --seeds 1-2 "$@"
-	assert_output '2 seeds, none fails'
-	summary=$(grep -v -i namespace <<<"$stderr")
+	assert_line --index 0 --regexp '^2 seeds, none fails'
+	summary=$(sed '/namespace/Id; s|; reads/writes: .*||' <<<"$stderr")
 }
 
 # search_with FIELDS...: searches with a client that completes these operations, and crashes at 2 s and 4 s.
@@ -46,7 +46,8 @@ search_with() {
 }
 
 @test "the verdict stays the last line if both streams are merged" {
-	run -0 netfault --hosts --seeds 1-2 -n 'n1=sleep 99' --plan plan --client "c1=./record ${read@Q}; sleep 9"
+	local both='"f":"echo"'
+	run -0 netfault --hosts --seeds 1-2 -n 'n1=sleep 99' --plan plan --client "c1=./record $(printf '%q ' "$both"{,,,,,})"
 	assert_equal "${lines[-1]}" '2 seeds, none fails'
 }
 
@@ -91,7 +92,8 @@ search_with() {
 @test "the correction of a clock is not a fault" {
 	printf '{"at":"%s","type":"skew","node":"n1","offset":"%s"}\n' 1s 1s 2s 0s >plan
 	search_with "$read" "$write" "$read"
-	assert_regex "$summary" 'succeeded: 2 before, 2 during and 2 after 2 faults.*warning: no write'
+	assert_regex "$summary" 'succeeded: 2 before, 2 during and 2 after 2 faults'
+	assert_output --partial "$no_write"
 }
 
 @test "a disk fault counts from readiness, and lasts for its duration" {
@@ -103,26 +105,27 @@ search_with() {
 
 @test "a search warns if the only writes follow the start of the last fault" {
 	search_with "$read"{,,,} "$write"{,}
-	assert_regex "$summary" 'warning: no write was acknowledged before a fault in 2 of 2 seeds'
+	assert_line "  warning       2 of 2 seeds: $no_write: use --ready, or raise --calm"
 	search_with "$read"{,,} "$write" "$read"{,}
-	refute_regex "$summary" warning
+	refute_output --partial "$no_write"
 }
 
 @test "cas, add, acquire and a transaction that appends are writes, and one that only reads is not" {
 	local writes=('"f":"txn","value":[["r",1,[]],["append",1,7]]' '"f":"'{cas,add,acquire}'"')
 	for fields in "${writes[@]:0:$(scaled 4 2)}"; do
 		search_with "$fields" "$read"{,}
-		refute_regex "$summary" warning
+		refute_output --partial "$no_write"
 	done
 	search_with '"f":"txn","value":[["r","append",[]]]' "$read"{,}
-	assert_regex "$summary" 'warning: no write'
+	assert_output --partial "$no_write"
 }
 
 @test "a search warns if it ends before the first fault of its plan, but not without a plan" {
 	search_with "$write"
-	assert_regex "$summary" 'after 0 faults.*warning: no fault of the plan started in 2 of 2 seeds'
+	assert_regex "$summary" 'after 0 faults'
+	assert_line --partial '2 of 2 seeds: no fault of the plan started'
 	search -n 'n1=sleep 99' --delay 2ms --link 'n1>c1:loss=1%' --client "c1=./record ${write@Q}"
-	refute_regex "$summary" warning
+	refute_output --partial 'no fault'
 }
 
 @test "a search without a history reports that" {
@@ -135,9 +138,9 @@ search_with() {
 @test "a search warns of a node that exchanges data only with clients" {
 	local echo='exec socat TCP-LISTEN:7,fork PIPE' ask='sleep 1; echo hello | socat - TCP'
 	search -n "n1=$echo" -n "n2=$ask:n1:7; $ask:n3:8; sleep 99" -n "n3=$echo" --client "c1=$ask:n3:7; sleep 3"
-	assert_regex "$summary" "warning: a node, such as 'n3', never exchanged data with another node in 2 of 2 seeds"
+	assert_line --partial "2 of 2 seeds: a node, such as 'n3', never exchanged data with another node"
 	search -n "n1=$echo" -n "n2=$ask:n1:7; $ask:n3:7; sleep 99" -n "n3=$echo" --until 5s
-	refute_regex "$summary" warning
+	refute_output --partial warning
 }
 
 # bats test_tags=long
@@ -153,7 +156,8 @@ search_with() {
 	local options=(-n n1=./server --plan plan --judge 'lincheck --model set history' --shrink 0s --until 60s)
 	options+=(--client 'c1=kvload --exec ./adapter --clients 1 --keys 1 --mix add --rate 2 --time 16s --history history')
 	search "${options[@]}"
-	assert_regex "$summary" 'succeeded: 0 before, 0 during and [1-9][0-9]* after 4 faults.*warning: no write'
+	assert_regex "$summary" 'succeeded: 0 before, 0 during and [1-9][0-9]* after 4 faults'
+	assert_output --partial "$no_write"
 	run -1 netfault --hosts --seeds 1-2 "${options[@]}" --ready './adapter read 0'
 	assert_line --regexp '^seed 1 fails: lincheck: lost write'
 }
@@ -163,7 +167,7 @@ search_with() {
 	# shellcheck disable=SC2059
 	printf "$format" 0 0 0 info 3 0 3 ok 1 1 1 info 4 1 4 info 2 2 2 ok 2 2 2 info >lines
 	run -0 --separate-stderr netfault --hosts --seeds 1 -n 'n1=sleep 99' --plan plan --client 'c1=sleep 6; cp ./lines history'
-	assert_output - <<-'END'
+	assert_output --partial - <<-'END'
 		1 seed, none fails; 1 passed with a warning, first seed 1
 		  warning       client 1 of c1 never succeeded after the faults had ended, so its server was not checked
 		  warning       client 2 of c1 did not complete its final reads, so its server was not checked

@@ -40,7 +40,8 @@ member() {
 	assert_line --index 1 --regexp '^  operations    100: [0-9]+ succeeded, [0-9]+ failed, 0 with an unknown outcome$'
 	assert_line --index 3 --regexp '^  latency       median [0-9.]+ms, p99 [0-9.]+ms, max [0-9.]+ms$'
 	assert_line --index 4 --regexp '^  messages      [0-9.]+ per operation, between nodes$'
-	assert_line --index 5 '  report        lin-kv/index.html; beside it: picture.svg, results.json, history, trace, log, node-logs/'
+	assert_line --index 5 --regexp '^  coverage      1[23][0-9] operations succeeded: .*; no gaps$'
+	assert_line --index 6 '  report        lin-kv/index.html; beside it: picture.svg, results.json, history, trace, log, node-logs/'
 	assert_equal "$(member lin-kv/results.json valid)" true
 	assert_equal "$(member lin-kv/results.json ops)" 100
 	xmllint --noout lin-kv/picture.svg
@@ -162,7 +163,7 @@ EOF
 @test "--twice runs a workload twice, and has one verdict" {
 	run --separate-stderr ask lin-kv:time=1s --twice
 	assert_success
-	assert_equal "${#lines[@]}" 6
+	assert_equal "${#lines[@]}" 7
 	lincheck lin-kv/history
 }
 

@@ -89,7 +89,7 @@ fails() {
 @test "every echo must succeed unless a fault may have hit it" {
 	fails echo 'if n == 7: r = None' 'unavailable: 1 of 200 requests got no echo: n0 did not reply'
 	options=(-n 1 --keep /dev/null --nemesis pause)
-	passes echo 'if n == 7: r = None'
+	trial 0 echo 'if n == 7: r = None'
 	fails echo 'if n == 7: del r["echo"]' 'but the echo field is missing'
 }
 
@@ -175,7 +175,7 @@ if "keys" in b: r["offsets"] = {k: committed.get(k, first) for k in b["keys"]}'
 	echo '{"at":"0s","type":"isolate","node":"n0"}' >plan
 	run -0 netfault "${cut[@]}" --workload txn-rw-register:level=read-committed,time=2s -- \
 		"$python" -BSE "$nodes/glomers/txn.py" </dev/null
-	refute_output --partial warning
+	refute_output --partial 'vacuous pass'
 	options=(-n 2 --keep /dev/null --nemesis partition --fault-chain 3)
 	warns txn-rw-register:level=read-committed '' 'the store may not replicate'
 }

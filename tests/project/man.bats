@@ -23,7 +23,7 @@ write_page() {
 # Each group of pages has a test.  The values are regular expressions for the names of the pages.
 declare -gA groups=(
 	[kvload]='kvload'
-	[workloads]='faultline-workloads'
+	[workloads]='faultline-(workloads|coverage)'
 	[netfault]='netfault'
 	[search]='netfault-search'
 	[simulation]='faultline-(plan|trace|crash-test)|simtime|spacetime'

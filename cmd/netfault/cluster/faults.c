@@ -1,5 +1,6 @@
 /* faults: see faults.h */
 #include "cmd/netfault/cluster/faults.h"
+#include "cmd/netfault/account/account.h"
 #include "cmd/netfault/maelstrom/maelstrom.h"
 #include "lib/core/fault/kinds.h"
 
@@ -26,6 +27,23 @@ static void apply_to_ends(const struct faults *f, const struct fault_order *o)
 	}
 }
 
+static bool is_real_time(const struct faults *f)
+{
+	return !f->run->options->lockstep;
+}
+
+/* Virtual time has its census for this. */
+static void add_to_account(const struct faults *f, const struct fault_out *applied)
+{
+	struct fault_out in_force;
+	uint64_t started = 0;
+
+	for (size_t i = 0; i < applied->count; i++)
+		started += account_is_fault(&applied->orders[i]);
+	fault_net_in_force(f->network->traffic->net, f->run->now_ns - f->origin_ns, &in_force);
+	account_add_change(f->run->options->trial.account, f->run->now_ns, started, in_force.count, UINT64_MAX);
+}
+
 /* The model has already applied the faults of the network. */
 static void apply_orders(struct faults *f, const struct fault_out *out)
 {
@@ -44,12 +62,9 @@ static void apply_orders(struct faults *f, const struct fault_out *out)
 	}
 	if (f->engine->faults_applied)
 		f->engine->faults_applied(f->engine->owner, out);
+	if (is_real_time(f) && f->run->options->trial.account && out->count)
+		add_to_account(f, out);
 	f->is_applying = false;
-}
-
-static bool is_real_time(const struct faults *f)
-{
-	return !f->run->options->lockstep;
 }
 
 /* Returns the fault model's next deadline on the run's clock. */

@@ -28,6 +28,7 @@ enum { FAILURE_NAME_BYTES = 80, FAILURE_ERROR_BYTES = 512, FAILURE_WHOLE_ERROR_B
 enum failure_source {
 	FAILURE_NONE, FAILURE_WARNING, FAILURE_CUT_OFF,
 	FAILURE_NODE, FAILURE_CLIENT, FAILURE_JUDGE, FAILURE_WORKLOAD,
+	FAILURE_GAP,                    /* --strict: the run has otherwise passed */
 	FAILURE_TWICE,                  /* the two runs of --twice differ */
 	FAILURE_INPUT,                  /* a program is missing, misused or never ready: nothing was tested */
 	FAILURE_STUCK,                  /* the run cannot continue with these options */
@@ -44,7 +45,7 @@ struct failure {
 	char dead[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES];      /* the process that died, and its error */
 	char rows[4 * PIPE_BUF];        /* the lines that explain a workload's failure, or the warnings of its pass;
 					   with FAILURE_INPUT, the logs of a cluster that was never ready */
-	char measurements[2 * FAILURE_ERROR_BYTES];     /* the rows that summarize a workload */
+	char measurements[4 * FAILURE_ERROR_BYTES];     /* the rows that summarize a run */
 	char unrepeatable[FAILURE_ERROR_BYTES]; /* why the seed may not reproduce the run; or empty */
 	char hint[FAILURE_ERROR_BYTES];         /* a possible cause outside the programs; or empty */
 	struct coverage coverage;       /* of a run that has passed */
@@ -66,6 +67,11 @@ uint64_t failure_now(void);
  */
 __attribute__((format(printf, 3, 4)))
 void failure_warn(enum failure_source, const char *subject, const char *fmt, ...);
+
+/* Prints a warning once, and adds its row.  A search repeats that row if the run passes. */
+void failure_warn_row(const char *text);
+/* The same for something that was requested but not tested, which is also a chance gap (coverage.h). */
+void failure_warn_untested(const char *text);
 
 /* How well a quoted line explains why its process has ended. */
 enum quote_kind {

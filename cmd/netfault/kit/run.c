@@ -52,12 +52,6 @@ void run_warn(const struct run *run, const char *fmt, ...)
 
 void run_warn_untested(const struct run *run, const char *text)
 {
-	struct failure *f = failure_record();
-	const size_t len = strlen(f->rows);
-
-	if (strstr(f->rows, text))
-		return;
-	run_warn(run, "%s", text);
 	if (!run->quiet)
-		snprintf(f->rows + len, sizeof(f->rows) - len, FAILURE_ROW "%s\n", "warning", text);
+		failure_warn_untested(text);
 }

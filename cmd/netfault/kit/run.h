@@ -37,7 +37,7 @@ void run_stop(struct run *, enum exit_status);
 /* Like warn, but prints nothing if the run is quiet. */
 __attribute__((format(printf, 2, 3)))
 void run_warn(const struct run *, const char *fmt, ...);
-/* Warns that the run has tested less than was requested.  A search repeats the warning if the run passes. */
+/* Calls failure_warn_untested, unless the run is quiet. */
 void run_warn_untested(const struct run *, const char *text);
 
 #endif

@@ -157,6 +157,8 @@ struct net_trial {
 	const char *judge;              /* for sh -c in the run's directory, if the run has passed; or NULL */
 	const char *keep;               /* the destination for a copy of that directory; or NULL */
 	bool twice;
+	bool strict;                    /* a gap in the coverage fails the run */
+	struct account *account;        /* NULL: the coverage is not measured */
 	struct maelstrom *again;        /* the workload of the second run */
 	struct net_over over;           /* its `judge` may be NULL */
 };

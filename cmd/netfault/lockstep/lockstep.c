@@ -194,7 +194,7 @@ static void end_test(struct lockstep *l)
 		cut_off_clients(l);
 	if (o->virtual_time.hosts && o->faults.model.nemesis && !l->cluster.faults.has_started_any && l->run.status == EXIT_DONE &&
 	    !freeze_has_happened())
-		run_warn_untested(&l->run, "the nemesis started no fault: lower --every, or raise --calm");
+		run_warn_untested(&l->run, GAP_IDLE_NEMESIS);
 	if (l->run.status <= EXIT_NO && !signals_came() && !freeze_has_happened())
 		crash_points_warn(&l->observers.points);
 	if (l->run.status == EXIT_DONE)
@@ -262,6 +262,8 @@ enum exit_status lockstep_run(const struct net_options *options, const struct in
 	readiness_finish(&l.readiness);
 	running = NULL;
 	close_modules(&l);
+	if (options->trial.account && l.run.status == EXIT_DONE)
+		census_read_history(&l.run);
 	return blame_settle(l.run.status);
 }
 

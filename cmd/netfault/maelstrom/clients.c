@@ -2,6 +2,7 @@
 #include "cmd/netfault/maelstrom/inside.h"
 #include "lib/base/err.h"
 #include "lib/format/history_line.h"
+#include "cmd/netfault/account/effect.h"
 #include "cmd/netfault/kit/settings.h"
 
 #include <assert.h>
@@ -9,6 +10,7 @@
 
 static const char client_name[] = "c";
 static const uint64_t again_ns = 100000000;     /* delay before a retry */
+static const uint64_t probe_ns = 10000000;      /* between successful probes */
 
 struct maelstrom *maelstrom_new(const struct maelstrom_options *o)
 {
@@ -46,6 +48,7 @@ void maelstrom_free(struct maelstrom *m)
 	buf_release(&m->out);
 	buf_release(&m->history);
 	buf_release(&m->warnings);
+	buf_release(&m->gaps);
 	free(m->ended_ns);
 	free(m);
 }
@@ -99,7 +102,7 @@ static void record(struct maelstrom *m, struct op *op, enum history_line_type ty
 
 static struct kind *kind_of(struct maelstrom *m, const char *type)
 {
-	struct kind *k = m->kind;
+	struct kind *kinds = is_probing(m) ? m->probe_kind : m->kind, *k = kinds;
 
 	if (m->workload->has_unread && m->phase == PHASE_LAST) {
 		m->final_kind.f = type;
@@ -107,7 +110,7 @@ static struct kind *kind_of(struct maelstrom *m, const char *type)
 	}
 	while (k->f && strcmp(k->f, type) != 0)
 		k++;
-	assert(k < m->kind + KINDS_MAX - 1);
+	assert(k < kinds + KINDS_MAX - 1);
 	k->f = type;
 	return k;
 }
@@ -137,10 +140,12 @@ void maelstrom_start_op(struct maelstrom *m, struct op *op, uint64_t start_ns, b
 {
 	op->start_ns = start_ns;
 	op->last = last;
+	op->is_probe = is_probing(m);
+	op->is_measured = m->phase < PHASE_LAST;
 	op->step = 0;
 	buf_clear(&op->invoke, 1 << 10);
 	m->workload->generate(m, op);
-	m->count.ops += !last;
+	m->count.ops += op->is_measured;
 	record(m, op, HISTORY_LINE_INVOKE, &op->invoke, -1);
 	maelstrom_send(m, op, false);
 }
@@ -165,6 +170,12 @@ static void complete_ok(struct maelstrom *m, struct op *op, const struct buf *co
 		return;
 	}
 	m->client[op->node].has_served = true;
+	if (op->is_probe) {
+		op->probed |= effect_of(wire_text_of(op->f), strcmp(op->f, "txn") ? wire_text_of("") : invoke_value(op));
+		op->free_ns = m->now_ns + probe_ns;
+	}
+	if (!op->is_measured)
+		return;
 	m->count.ok++;
 	m->count.served++;
 	histogram_add(&m->latency, m->now_ns - op->start_ns);
@@ -184,8 +195,8 @@ static void complete_without_result(struct maelstrom *m, struct op *op, bool unk
 		op->process = ++m->processes;
 	if (m->workload->handle_failure)
 		m->workload->handle_failure(m, op, unknown);
-	m->count.unknown += !op->last && unknown;
-	m->count.failed += !op->last && !unknown;
+	m->count.unknown += op->is_measured && unknown;
+	m->count.failed += op->is_measured && !unknown;
 }
 
 void maelstrom_abandon(struct maelstrom *m, struct op *op)
@@ -229,7 +240,8 @@ static void handle_error(struct maelstrom *m, struct op *op, const struct wire_l
 
 	if (is_result(m, op, code)) {
 		op->kind->served++;
-		m->count.served += !op->last;
+		m->count.served += op->is_measured;
+		op->probed |= op->is_probe ? EFFECT_READ : 0;
 		op->keys_read += op->last;
 	} else {
 		op->refusals += op->last;
@@ -258,7 +270,7 @@ static void count_served(struct maelstrom *m, const struct op *op, const struct 
 	for (bool more = wire_walk_object(&walk, line->body); more && wire_walk_member(&walk, &name, &value);)
 		if (!wire_text_is(name, "type") && !wire_text_is(name, "in_reply_to") &&
 		    !wire_text_is(name, "msg_id") && !(op->field && wire_text_is(name, op->field)))
-			maelstrom_warn(m, "extra field",
+			maelstrom_warn(m, WARN_ODDITY, "extra field",
 				       "%s put \"%s\" into %s_ok, and Maelstrom rejects such a reply", node_of(m, op),
 				       SHOWN(name), op->kind->f);
 }
@@ -289,7 +301,7 @@ static void handle_result(struct maelstrom *m, struct op *op, const struct wire_
 	rule = is_ok(op, line->type) ? m->workload->handle_reply(m, op, line, &completion) : wrong_type;
 	if (rule) {
 		maelstrom_trouble(m, op, line, rule);
-		maelstrom_warn(m, "invalid reply", "the outcome of a '%s' request is unknown because %s", op->kind->f,
+		maelstrom_warn(m, WARN_ODDITY, "invalid reply", "the outcome of a '%s' request is unknown because %s", op->kind->f,
 			       op->kind->error);
 		complete_without_result(m, op, true, -1);
 	} else {

@@ -151,7 +151,7 @@ static void check(struct maelstrom *m, struct buf *why)
 					    node_of(m, op), (intmax_t)op->value, (int)possible.len, possible.at);
 		agree &= op->value == first->value;
 		if (!agree)
-			maelstrom_warn(m, "no convergence", "the final reads returned %jd on %s and %jd on %s",
+			maelstrom_warn(m, WARN_GAP, "no convergence", "the final reads returned %jd on %s and %jd on %s",
 				       (intmax_t)first->value, node_of(m, first), (intmax_t)op->value, node_of(m, op));
 	}
 	buf_printf(why, agree ? "all nodes have the sum %jd" : "each node has a possible sum", (intmax_t)first->value);

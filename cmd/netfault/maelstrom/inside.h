@@ -23,12 +23,13 @@ enum {
 };
 
 /* In the order of a run. */
-enum phase { PHASE_SETUP, PHASE_LOAD, PHASE_RETRY, PHASE_REST, PHASE_LAST, PHASE_OVER };
+enum phase { PHASE_SETUP, PHASE_LOAD, PHASE_RETRY, PHASE_PROBE, PHASE_REST, PHASE_LAST, PHASE_STORE_PROBE, PHASE_OVER };
 
 /* A client and its current operation. A client has one request in flight at most. */
 struct op {
 	bool in_flight, in_setup;       /* a request is in flight; it is the setup message */
-	bool last;                      /* the operation is a final read */
+	bool last, is_probe;            /* the operation is a final read; a probe */
+	bool is_measured;               /* it has started before the final reads */
 	uint32_t node;                  /* the only node that this client uses */
 	uint64_t process, line;         /* in the history; line: the number of the invoke line */
 	uint64_t msg_id, sent_ns;       /* of the last request */
@@ -40,6 +41,7 @@ struct op {
 	/* Only in a node's first client: the node accepted the setup; a final read succeeded; no other is needed. */
 	bool set_up, has_read, done;
 	bool has_served;                /* an operation of the load succeeded at the node */
+	unsigned probed;                /* the EFFECT_ bits of the probes that have succeeded at the node */
 	size_t keys_read, refusals;     /* the final reads of a store that had a result, and those that had an error */
 	/* For the workload's use: */
 	int64_t value, key, from;
@@ -72,6 +74,7 @@ struct maelstrom {
 	uint64_t late_ns;               /* no request times out before this */
 	struct kind kind[KINDS_MAX];
 	struct kind final_kind;         /* a store's final reads, which neither pass nor fail a type of request */
+	struct kind probe_kind[KINDS_MAX];      /* nor do the probes */
 	enum phase phase;
 	uint64_t now_ns, since_ns;      /* since: the start of the phase, or NEVER */
 	struct arrivals arrivals;
@@ -82,7 +85,7 @@ struct maelstrom {
 	uint64_t *ended_ns;             /* by invoke line: when the operation ended, or NEVER */
 	size_t ended_room;
 	struct buf request;             /* the next request's fields beside type and msg_id, each after a comma */
-	struct buf out, history, warnings;
+	struct buf out, history, warnings, gaps;
 	struct maelstrom_count count;
 	struct histogram latency, delay;
 	char violation[MAELSTROM_WHY_BYTES];    /* the first violation, which ends the run; or empty */
@@ -126,6 +129,11 @@ static inline uint64_t maelstrom_random(struct maelstrom *m, uint64_t bound)
 	return fault_below(m->random, m->random_index++, bound);
 }
 
+static inline bool is_probing(const struct maelstrom *m)
+{
+	return m->options.strict && m->phase == (m->workload->has_unread ? PHASE_STORE_PROBE : PHASE_PROBE);
+}
+
 static inline bool is_read(const struct op *op)
 {
 	return !strcmp(op->f, "read");
@@ -150,9 +158,10 @@ void maelstrom_abandon(struct maelstrom *, struct op *);
 /* Records a violation, which ends the run. The first violation is the reason in the verdict. */
 __attribute__((format(printf, 4, 5)))
 void maelstrom_violation(struct maelstrom *, const char *anomaly, const uint64_t *lines, const char *fmt, ...);
-/* Records a warning, unless one of this name exists. */
-__attribute__((format(printf, 3, 4)))
-void maelstrom_warn(struct maelstrom *, const char *name, const char *fmt, ...);
+/* Records a warning, unless one of this name exists.  --strict fails a run with a gap. */
+enum warning { WARN_ODDITY, WARN_GAP };
+__attribute__((format(printf, 4, 5)))
+void maelstrom_warn(struct maelstrom *, enum warning, const char *name, const char *fmt, ...);
 
 /* Remembers why a request did not succeed. `reply` is NULL after a timeout, and `rule` unless the reply is invalid. */
 void maelstrom_trouble(struct maelstrom *, const struct op *, const struct wire_line *reply, const char *rule);

@@ -142,7 +142,7 @@ static bool check_end(struct maelstrom *m, int64_t log)
 				    (intmax_t)missing->value,
 				    missing->placed == missing->sent ? "acknowledged" : "read",
 				    (intmax_t)missing->position, (intmax_t)log);
-	maelstrom_warn(m, "no convergence", "the final polls of %s did not reach offset %jd of log %jd",
+	maelstrom_warn(m, WARN_GAP, "no convergence", "the final polls of %s did not reach offset %jd of log %jd",
 		       m->options.node[worst], (intmax_t)k->log[log].end - 1, (intmax_t)log);
 	return false;
 }
@@ -160,7 +160,7 @@ void kafka_check(struct maelstrom *m, struct buf *why)
 	for (size_t i = 0; i < k->logs; i++)
 		everywhere &= check_end(m, (int64_t)i);
 	if (!k->listed && k->chances >= CHANCES_MIN / 2)
-		maelstrom_warn(m, "vacuous pass", "list_committed_offsets never returned a commit, although %ju "
+		maelstrom_warn(m, WARN_GAP, "vacuous pass", "list_committed_offsets never returned a commit, although %ju "
 			       "requested keys had one; the log may drop all commits", (uintmax_t)k->chances);
 	buf_printf(why, "%zu messages are %sin one order", known, everywhere ? "on all nodes, " : "");
 }

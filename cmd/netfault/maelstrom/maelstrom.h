@@ -4,8 +4,10 @@
  *     setup   each node receives a setup message, such as the topology, and replies
  *     load    operations arrive at random times; an idle client sends the next one to its own node
  *     retry   all faults have ended; the load continues while some kind of operation has never succeeded
+ *     probe   only with `strict`: each node gets operations until a read and a write have succeeded there
  *     rest    no operation starts
  *     last    a final read fetches each node's state
+ *     probe   for a store, whose writes would overwrite what the final reads check, the probes come here instead
  *     over
  *
  * The module has no clock and no I/O: the router supplies the time and carries the lines. The seed decides all random
@@ -57,6 +59,7 @@ struct maelstrom_options {
 	const char *only;               /* the numbers of the operations to send, as 1-3+7, up to a comma; NULL: all */
 	bool timed;                     /* the settings give the length of the load phase */
 	bool chained;                   /* unless `timed`, the load phase lasts until maelstrom_recovered */
+	bool strict;                    /* there is a probe phase */
 	bool retries;                   /* there is a retry phase */
 	bool faultless;                 /* no fault can hit a request or a node, so every echo must succeed */
 };
@@ -122,6 +125,7 @@ struct maelstrom_finding {
 
 struct maelstrom_results {
 	struct maelstrom_count count;   /* operations that are still in flight count as unknown */
+	uint64_t end_ns;
 	double availability;            /* fraction of operations that succeeded or failed on the data */
 	double messages;                /* per operation */
 	const struct histogram *latency;        /* from an operation's scheduled start to its reply */
@@ -129,7 +133,8 @@ struct maelstrom_results {
 	const struct histogram *delay;
 	/* maelstrom_check completes these: */
 	const struct maelstrom_finding *finding;
-	struct buf *warnings;           /* a line for each reason why a pass proves little; the caller may change it */
+	struct buf *warnings;           /* a line for each oddity of the nodes; the caller may change it */
+	const struct buf *gaps;         /* the reasons why a pass proves little, each followed by a NUL */
 };
 /* Call once. */
 struct maelstrom_results maelstrom_results(struct maelstrom *);

@@ -1,17 +1,30 @@
 /* schedule: see maelstrom.h. Decides when the phases change, when operations start, and when requests time out. */
 #include "cmd/netfault/maelstrom/inside.h"
+#include "cmd/netfault/account/effect.h"
 #include "cmd/netfault/kit/settings.h"
 
 static const uint64_t setup_ns = 20000000000;   /* for all nodes to accept the setup */
 static const uint64_t chained_retry_ns = 20000000000;   /* a chain may leave the nodes no time without faults */
+static const uint64_t recovery_ns = 15000000000;        /* a strict run waits this long for its probes and final reads */
 
 static bool is_loading(const struct maelstrom *m)
 {
 	return m->phase == PHASE_LOAD || m->phase == PHASE_RETRY;
 }
 
+/* Only a strict run waits long enough to expect all final reads of a store. */
+static void check_final_reads(struct maelstrom *m)
+{
+	for (const struct op *op = m->client; op < m->client + m->options.nodes; op++)
+		if (m->workload->has_unread(m, op) && (m->options.strict || (!op->keys_read && !op->refusals)))
+			maelstrom_warn(m, WARN_GAP, "no final read", "%s %s after the load, so its state is not checked: "
+				       "look for the cause in its log", node_of(m, op), op->keys_read ? "stopped serving reads" : "served no read");
+}
+
 static void enter(struct maelstrom *m, enum phase phase)
 {
+	if (m->phase == PHASE_LAST && m->workload->has_unread)
+		check_final_reads(m);
 	if (is_loading(m))
 		m->count.spent_ns += m->now_ns - m->since_ns;
 	m->phase = phase;
@@ -35,11 +48,13 @@ static void expire_requests(struct maelstrom *m)
 	}
 }
 
-/* True if the node still needs the setup message or its final read. Its first client sends both. */
+/* True if the node still needs the setup message, a probe or its final read. Its first client sends all of them. */
 static bool needs_request(const struct maelstrom *m, size_t node)
 {
 	const struct op *op = &m->client[node];
 
+	if (op->set_up && is_probing(m))
+		return op->probed != EFFECT_BOTH;
 	if (!op->set_up || m->phase != PHASE_LAST)
 		return !op->set_up;
 	if (m->workload->has_unread)
@@ -53,7 +68,7 @@ static void send_node_requests(struct maelstrom *m)
 		if (!needs_request(m, op->node) || op->in_flight || m->now_ns < op->free_ns)
 			continue;
 		if (op->set_up)
-			maelstrom_start_op(m, op, m->now_ns, true);
+			maelstrom_start_op(m, op, m->now_ns, !is_probing(m));
 		else
 			maelstrom_send(m, op, true);
 	}
@@ -144,7 +159,12 @@ static void load(struct maelstrom *m)
 	}
 }
 
-/* Final reads are retried for the length of the rest phase plus one timeout. Those of a store get one timeout. */
+static uint64_t store_reads_end_ns(const struct maelstrom *m)
+{
+	return m->since_ns + later(m->options.timeout_ns, m->options.strict ? recovery_ns : 0);
+}
+
+/* Final reads are retried for the length of the rest phase plus one timeout. Those of a store have their own limit. */
 static bool phase_is_over(const struct maelstrom *m)
 {
 	switch (m->phase) {
@@ -153,13 +173,16 @@ static bool phase_is_over(const struct maelstrom *m)
 	case PHASE_LOAD:
 	case PHASE_RETRY:
 		return load_is_over(m);
+	case PHASE_PROBE:
+	case PHASE_STORE_PROBE:
+		return !is_probing(m) || !any_needs_request(m) || m->now_ns >= m->since_ns + later(recovery_ns, 3 * m->options.timeout_ns);
 	case PHASE_REST:
 		/* After the recovery from a chain, a reply that is still missing is not worth waiting for. */
 		if (!m->workload->last)
 			return !m->in_flight || ends_with_chain(m);
 		return !m->in_flight && m->now_ns >= m->since_ns + m->options.rest_ns;
 	case PHASE_LAST:
-		if (m->workload->has_unread && m->now_ns >= m->since_ns + m->options.timeout_ns)
+		if (m->workload->has_unread && m->now_ns >= store_reads_end_ns(m))
 			return true;
 		return !any_needs_request(m) ||
 		       (!m->in_flight && m->now_ns >= m->since_ns + m->options.rest_ns + m->options.timeout_ns);
@@ -215,7 +238,7 @@ uint64_t maelstrom_due(const struct maelstrom *m)
 	} else if (m->phase == PHASE_REST && m->now_ns < m->since_ns + m->options.rest_ns) {
 		due = least(due, m->since_ns + m->options.rest_ns);
 	} else if (m->phase == PHASE_LAST && m->workload->has_unread) {
-		due = least(due, m->since_ns + m->options.timeout_ns);
+		due = least(due, store_reads_end_ns(m));
 	}
 	for (uint32_t i = 0; i < m->options.nodes; i++)
 		if (needs_request(m, i) && !m->client[i].in_flight)

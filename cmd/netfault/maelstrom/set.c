@@ -79,7 +79,7 @@ static void mark_seen(struct maelstrom *m, const struct op *op, const struct wir
 	}
 	e = &s->element[number];
 	if (e->seen == s->reads)
-		maelstrom_warn(m, "duplicate element", "%s returned %ju twice in one read", node_of(m, op),
+		maelstrom_warn(m, WARN_ODDITY, "duplicate element", "%s returned %ju twice in one read", node_of(m, op),
 			       (uintmax_t)number);
 	e->seen = s->reads;
 	mark_known(m, op, e);

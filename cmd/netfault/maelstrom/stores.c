@@ -325,17 +325,13 @@ static void check(struct maelstrom *m, struct buf *why)
 	const struct store *s = m->self;
 
 	if (!s->stored.seen && m->workload == &maelstrom_lin_kv && m->count.served >= 2 * (uint64_t)CHANCES_MIN)
-		maelstrom_warn(m, "vacuous pass", "no read returned a value; the store may forget everything");
+		maelstrom_warn(m, WARN_GAP, "vacuous pass", "no read returned a value; the store may forget everything");
 	if (!s->stored.seen && s->stored.chances >= CHANCES_MIN)
-		maelstrom_warn(m, "vacuous pass", "no read returned a write of another transaction, although %ju reads "
+		maelstrom_warn(m, WARN_GAP, "vacuous pass", "no read returned a write of another transaction, although %ju reads "
 			       "followed one; the store may forget everything", (uintmax_t)s->stored.chances);
 	if (!s->replicated.seen && s->replicated.chances >= CHANCES_MIN && m->count.spent_ns >= replicates_ns)
-		maelstrom_warn(m, "vacuous pass", "no read returned a write from another node, although %ju reads "
+		maelstrom_warn(m, WARN_GAP, "vacuous pass", "no read returned a write from another node, although %ju reads "
 			       "followed one; the store may not replicate", (uintmax_t)s->replicated.chances);
-	for (const struct op *op = m->client; op < m->client + m->options.nodes; op++)
-		if (!op->keys_read && !op->refusals && has_unread(m, op))
-			maelstrom_warn(m, "no final read", "%s served no read after the load, so its state is not checked",
-				       node_of(m, op));
 	if (m->options.level)
 		buf_printf(why, "--level=%s", judge_level_name[m->options.level]);
 }

@@ -38,17 +38,18 @@ void maelstrom_violation(struct maelstrom *m, const char *anomaly, const uint64_
 	va_end(args);
 }
 
-void maelstrom_warn(struct maelstrom *m, const char *name, const char *fmt, ...)
+void maelstrom_warn(struct maelstrom *m, enum warning kind, const char *name, const char *fmt, ...)
 {
+	struct buf *to = kind == WARN_GAP ? &m->gaps : &m->warnings;
 	char text[MAELSTROM_WHY_BYTES];
 	va_list args;
 
-	if (m->warnings.len && memmem(m->warnings.at, m->warnings.len, name, strlen(name)))
+	if (to->len && memmem(to->at, to->len, name, strlen(name)))
 		return;
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	buf_printf(&m->warnings, "%s: %s\n", name, text);
+	buf_printf(to, "%s: %s%c", name, text, kind == WARN_GAP ? '\0' : '\n');
 }
 
 /* The sentence names the failure by itself, so it does not start with the anomaly. */
@@ -117,7 +118,7 @@ struct maelstrom_results maelstrom_results(struct maelstrom *m)
 		.count = c, .availability = c.ops ? (double)c.served / (double)c.ops : 1,
 		.messages = c.ops ? (double)c.messages / (double)c.ops : 0, .latency = &m->latency,
 		.delay = m->workload->measure_delay ? m->workload->measure_delay(m) : NULL,
-		.finding = &m->finding, .warnings = &m->warnings,
+		.finding = &m->finding, .warnings = &m->warnings, .gaps = &m->gaps, .end_ns = m->now_ns,
 	};
 }
 

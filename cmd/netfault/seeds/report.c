@@ -144,6 +144,8 @@ static void explain(struct report *page, const struct recipe *r, const struct ve
 		return;
 	}
 	report_explain_judged(page, recipe_find(r, "judge"), &v->failure);
+	if (v->failure.source == FAILURE_GAP)
+		buf_printf(&page->rows, "%s%s", v->failure.measurements, v->failure.rows);
 	if (page->hosts)
 		quote_bad_input(page, &v->log);
 }

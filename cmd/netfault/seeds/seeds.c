@@ -15,7 +15,7 @@ enum { REPORTS_MAX = 20 };
 
 struct search {
 	const struct seeds_options *options;
-	struct warnings warnings;
+	struct warnings warnings, chance_gaps;
 	struct summary summary;
 	struct causes causes;
 	uint64_t end;                   /* the run that has ended the search, or the number of seeds */
@@ -43,9 +43,11 @@ static bool ends_search(void *what, uint64_t i, const struct verdict *v)
 {
 	struct search *s = what;
 
-	if (!v->status)
+	if (!v->status) {
 		warnings_add(&s->warnings, i, v->failure.rows);
-	summary_add(&s->summary, i, &v->failure.coverage);
+		warnings_add(&s->chance_gaps, i, v->failure.coverage.chance_gaps);
+		summary_add(&s->summary, &v->failure.coverage);
+	}
 	if (v->status == EXIT_NO) {
 		causes_add(&s->causes, i, v);
 		return !s->options->keeps_going;
@@ -54,15 +56,28 @@ static bool ends_search(void *what, uint64_t i, const struct verdict *v)
 	return v->status;
 }
 
+/* Prints the summary to stderr, and appends the rows of the common chance gaps.  Returns whether there are such gaps. */
+static bool summarize(struct search *s, struct buf *rows)
+{
+	const bool has_common_gaps = warnings_put_common(rows, &s->chance_gaps, s->summary.counts.runs, &s->warnings);
+
+	summary_print(&s->summary, has_common_gaps || s->summary.counts.with_gap);
+	return has_common_gaps;
+}
+
 /* Prints to stderr what the passing runs have tested. */
 static void print_tested(struct search *s)
 {
-	summary_print(&s->summary);
-	if (!s->warnings.runs)
-		return;
-	warn("%ju passed with a warning, first seed %ju", (uintmax_t)s->warnings.runs,
-	     (uintmax_t)seeds_range_at(&s->options->range, s->warnings.first));
+	struct buf rows = { 0 };
+
+	summarize(s, &rows);
+	if (s->warnings.runs)
+		warn("%ju passed with a warning, first seed %ju", (uintmax_t)s->warnings.runs,
+		     (uintmax_t)seeds_range_at(&s->options->range, s->warnings.first));
 	warnings_print(stderr, &s->warnings, &s->options->range);
+	if (rows.len)
+		visible_print(stderr, rows.at, rows.len);
+	buf_release(&rows);
 }
 
 static void on_stop(void *what, int sig, struct progress *progress)
@@ -87,18 +102,26 @@ static void on_stop(void *what, int sig, struct progress *progress)
 	interrupt_print(range, sig, progress, lists_causes ? "ran" : "passed", &unreported);
 }
 
-static void print_passed(struct search *s)
+/* The summary goes to stderr and comes first, because scripts match stdout or the last line. */
+static enum exit_status report_passes(struct search *s)
 {
 	const struct seeds_range *range = &s->options->range;
+	struct buf rows = { 0 };
+	const bool fails = summarize(s, &rows) && s->options->net->options.trial.strict;
 
-	/* The summary goes to stderr and comes first, because scripts match stdout or the last line. */
-	summary_print(&s->summary);
-	printf("%ju seed%s, none fails", (uintmax_t)range->count, range->count == 1 ? "" : "s");
+	printf("%ju seed%s", (uintmax_t)range->count, range->count == 1 ? "" : "s");
+	fputs(fails ? " ran, but --strict fails the search for its gaps" : ", none fails", stdout);
 	if (s->warnings.runs)
 		printf("; %ju passed with a warning, first seed %ju", (uintmax_t)s->warnings.runs,
 		       (uintmax_t)seeds_range_at(range, s->warnings.first));
+	else if (rows.len && !fails)
+		fputs("; the search has gaps", stdout);
 	putchar('\n');
 	warnings_print(stdout, &s->warnings, range);
+	if (rows.len)
+		visible_print(stdout, rows.at, rows.len);
+	buf_release(&rows);
+	return fails ? EXIT_NO : EXIT_DONE;
 }
 
 /* Copies stdin to a file that all runs read. Returns -1 if stdin is a terminal. */
@@ -184,9 +207,7 @@ static enum exit_status conclude(struct pool *p, struct search *s, const struct 
 	pool_hide(p);
 	if (last->status > EXIT_NO)
 		return report_obstacle(seeds_range_at(&s->options->range, s->end), last);
-	if (!s->causes.count)
-		print_passed(s);
-	return status;
+	return s->causes.count ? status : report_passes(s);
 }
 
 enum exit_status seeds_run(const struct seeds_options *o)
@@ -214,5 +235,6 @@ enum exit_status seeds_run(const struct seeds_options *o)
 	causes_release(&search.causes);
 	summary_release(&search.summary);
 	warnings_release(&search.warnings);
+	warnings_release(&search.chance_gaps);
 	return status;
 }

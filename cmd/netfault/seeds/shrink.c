@@ -306,20 +306,37 @@ static void reduce_hosts(struct shrinker *s)
 	drop_clients(s);
 }
 
+/* A shrunk run covers little, so --strict would fail it even after the fix.  The option stays if its final reads find the bug. */
+static void drop_strict(struct shrinker *s)
+{
+	struct recipe lax;
+
+	if (!recipe_find(&s->base, "strict"))
+		return;
+	lax = recipe_copy(&s->base);
+	recipe_remove(&lax, "strict");
+	if (shrinker_holds(s, &lax, NULL))
+		recipe_remove(&s->base, "strict");
+	recipe_release(&lax);
+}
+
 static void reduce(struct shrinker *s)
 {
 	const enum failure_source source = s->verdict->failure.source;
 
-	s->needs_control = (source != FAILURE_NODE && source != FAILURE_WORKLOAD) || recipe_find(&s->base, "judge client");
+	s->needs_control = (source != FAILURE_NODE && source != FAILURE_WORKLOAD && !(source == FAILURE_GAP && s->workload)) ||
+			   recipe_find(&s->base, "judge client");
 	/* A workload's limits suit only its whole load. */
 	if (!s->needs_control)
 		recipe_set(&s->base, "messages median max availability", NULL);
 	s->whole = recipe_copy(&s->base);
+	if (source != FAILURE_GAP)
+		drop_strict(s);
 	if (recipe_find(&s->base, "hosts")) {
 		reduce_hosts(s);
 		return;
 	}
-	if (has_own_judge(s) || exceeds_limit(s)) {
+	if (has_own_judge(s) || exceeds_limit(s) || (source == FAILURE_GAP && !s->workload)) {
 		shrinker_drop_items(s, false);
 		if (!is_faultless(s) || exceeds_limit(s))
 			return;

@@ -43,7 +43,7 @@ void verdict_reason(const struct verdict *v, struct buf *b)
 
 	if (*f->error)
 		buf_printf(b, "%s: %s; ", f->dead, f->error);
-	else if (f->source && f->source != FAILURE_CUT_OFF && f->source < FAILURE_TWICE && !*f->dead && line.len && !prefix)
+	else if (f->source && f->source != FAILURE_CUT_OFF && f->source < FAILURE_GAP && !*f->dead && line.len && !prefix)
 		buf_printf(b, "%.*s; ", (int)line.len, line.p);
 	if (f->source)
 		buf_puts(b, f->message);

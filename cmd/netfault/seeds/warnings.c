@@ -96,6 +96,37 @@ void warnings_print(FILE *out, struct warnings *all, const struct seeds_range *r
 	buf_release(&b);
 }
 
+static bool has_kind(const struct warnings *all, const char *text)
+{
+	char signature[SIGNATURE_BYTES] = "", row[PIPE_BUF];
+
+	snprintf(row, sizeof(row), FAILURE_ROW "%s", "warning", text);
+	signature_append(signature, sizeof(signature), row, NULL);
+	for (size_t i = 0; i < all->count; i++)
+		if (!strcmp(all->kind[i].signature, signature))
+			return true;
+	return false;
+}
+
+bool warnings_put_common(struct buf *b, struct warnings *all, uint64_t runs, const struct warnings *shown)
+{
+	bool found = false;
+
+	if (all->count)
+		qsort(all->kind, all->count, sizeof(*all->kind), compare_kinds);
+	for (size_t i = 0; i < all->count; i++) {
+		const struct warning_kind *k = &all->kind[i];
+
+		if (2 * k->runs < runs)
+			continue;
+		found = true;
+		if (!has_kind(shown, k->rows.at))
+			buf_printf(b, FAILURE_ROW "%ju of %ju seed%s: %s\n", "warning", (uintmax_t)k->runs, (uintmax_t)runs,
+				   runs == 1 ? "" : "s", k->rows.at);
+	}
+	return found;
+}
+
 void warnings_release(struct warnings *all)
 {
 	for (size_t i = 0; i < all->count; i++)

@@ -20,6 +20,8 @@ struct warnings {
 void warnings_add(struct warnings *, uint64_t run, const char *rows);
 /* Prints the rows of the first run, and then the other kinds with their seeds. */
 void warnings_print(FILE *, struct warnings *, const struct seeds_range *);
+/* Appends a row for each kind that at least half of `runs` have, unless `shown` has that kind.  Returns whether there is any. */
+bool warnings_put_common(struct buf *, struct warnings *, uint64_t runs, const struct warnings *shown);
 void warnings_release(struct warnings *);
 
 #endif

@@ -16,6 +16,7 @@ struct trial {
 	size_t printed;                 /* bytes of report.rows */
 	struct buf warnings;            /* JSON strings, separated by commas */
 	bool started;                   /* nodes have run; otherwise the directory is removed */
+	bool is_settled;                /* the run has passed its checks, so its account is complete */
 	bool unread;                    /* the reader of stdout has closed it */
 	bool made;                      /* this run created the directory */
 	bool was_empty;                 /* the directory was new or empty, so all its files are this run's */
@@ -35,7 +36,7 @@ void output_dir_link_trace(const struct trial *);
 /* Appends the violated limits, separated by commas. */
 void results_passed(const struct maelstrom_results *, const struct maelstrom_limits *, struct buf *);
 /* Appends the rows of a summary. */
-void results_rows(const struct maelstrom_results *, struct buf *);
+void results_rows(const struct maelstrom_results *, const struct trial *, struct buf *);
 /* Appends the results as one JSON object. `why` is the reason for the verdict. */
 void results_json(const struct maelstrom_results *, const struct trial *, const struct buf *why, struct buf *);
 

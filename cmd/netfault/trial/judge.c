@@ -5,6 +5,7 @@
  */
 #include "cmd/netfault/trial/judge.h"
 #include "lib/base/pattern.h"
+#include "cmd/netfault/account/account.h"
 #include "cmd/netfault/evidence/blame.h"
 #include "cmd/netfault/kit/failure.h"
 #include "cmd/netfault/keep/keep.h"
@@ -185,6 +186,26 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	return blame_settle(EXIT_NO);
 }
 
+enum exit_status judge_coverage(const struct net_options *o, enum exit_status status)
+{
+	struct failure *f = failure_record();
+	struct buf warnings = { 0 }, line = { 0 };
+
+	if (!o->trial.account || status != EXIT_DONE || signals_came() || freeze_has_happened())
+		return status;
+	status = account_settle(o->trial.account, !failure_is_wanted(), &warnings) ? EXIT_DONE : EXIT_NO;
+	account_put(o->trial.account, &line);
+	if (!failure_is_wanted() && (f->coverage.counts.histories || o->trial.strict))
+		warn("%.*s", (int)line.len, line.at);
+	snprintf(f->measurements, sizeof(f->measurements), FAILURE_ROW "%.*s\n", "coverage", (int)line.len, line.at);
+	buf_putc(&warnings, '\0');
+	for (char *rest = warnings.at; *rest;)
+		failure_warn_row(strsep(&rest, "\n"));
+	buf_release(&warnings);
+	buf_release(&line);
+	return status;
+}
+
 static bool copy_to_stage(const struct net_options *o, const char *directory, const char *stage)
 {
 	const char *here = getenv("FAULTLINE_HOME");
@@ -229,8 +250,9 @@ static bool write_report(const struct net_options *o, const char *stage, const s
 	report_reserve(&r, false);
 	put_verdict(&r, o, judge_output);
 	written = report_command(&r, o, input->count ? &input->text : NULL);
-	buf_puts(&r.rows, failed ? "" : f->rows);
 	report_explain_judged(&r, o->trial.judge, f);
+	if (!failed || f->source == FAILURE_GAP)
+		buf_printf(&r.rows, "%s%s", f->measurements, f->rows);
 	written &= report_write(&r, true);
 	report_release(&r);
 	return written;
@@ -276,5 +298,7 @@ enum exit_status judge_all(const struct net_options *o, const struct input *inpu
 	}
 	if (o->trial.over.judge)
 		status = o->trial.over.judge(o->trial.over.what, directory, status);
+	else
+		status = judge_coverage(o, status);
 	return is_kept(o, status) ? keep_run(o, input, status, output) : status;
 }

@@ -13,5 +13,7 @@ enum exit_status judge_all(const struct net_options *, const struct input *, enu
 
 /* Returns the judge's command for the run's directory, with the caller's programs at paths that work from there. */
 const char *judge_paths(const char *command, const char *directory);
+/* Settles the account of a run without a workload, if that run has otherwise passed.  Returns its status. */
+enum exit_status judge_coverage(const struct net_options *, enum exit_status);
 
 #endif

@@ -1,4 +1,5 @@
 /* results: formats a workload's measurements as text and as JSON, and checks them against the limits. */
+#include "cmd/netfault/account/account.h"
 #include "cmd/netfault/trial/inside.h"
 
 static const double million = 1e6;
@@ -59,7 +60,7 @@ static void put_row(struct buf *b, const char *what, const struct histogram *tim
 	buf_putc(b, '\n');
 }
 
-void results_rows(const struct maelstrom_results *r, struct buf *b)
+void results_rows(const struct maelstrom_results *r, const struct trial *t, struct buf *b)
 {
 	const struct maelstrom_count *c = &r->count;
 
@@ -73,6 +74,11 @@ void results_rows(const struct maelstrom_results *r, struct buf *b)
 	if (c->ok && r->delay)
 		put_row(b, "propagation", r->delay);
 	buf_printf(b, FAILURE_ROW "%.2f per operation, between nodes\n", "messages", r->messages);
+	if (!t->is_settled)
+		return;
+	buf_printf(b, FAILURE_ROW, "coverage");
+	account_put(t->net.trial.account, b);
+	buf_putc(b, '\n');
 }
 
 /* --- JSON --- */
@@ -100,6 +106,10 @@ void results_json(const struct maelstrom_results *r, const struct trial *t, cons
 	if (*t->report.anomaly)
 		buf_printf(b, ",\"anomaly\":\"%s\",\"anomaly_ns\":%ju", t->report.anomaly,
 			   (uintmax_t)t->report.at_ns);
+	if (t->is_settled) {
+		buf_puts(b, ",\"coverage\":");
+		account_put_json(t->net.trial.account, b);
+	}
 	buf_puts(b, ",\"warnings\":[");
 	buf_add(b, t->warnings.at, t->warnings.len);
 	buf_puts(b, "]}\n");

@@ -3,6 +3,7 @@
 #include "lib/base/path.h"
 #include "lib/base/os/shell.h"
 #include "lib/base/visible.h"
+#include "cmd/netfault/account/account.h"
 #include "cmd/netfault/evidence/blame.h"
 #include "cmd/netfault/kit/failure.h"
 #include "cmd/netfault/lockstep/turn/input.h"
@@ -86,6 +87,20 @@ static void add_warnings(struct trial *t, struct buf *lines)
 	}
 }
 
+/* Returns false if --strict fails the run.  The other gaps become warnings. */
+static bool settle_account(struct trial *t, const struct maelstrom_results *r)
+{
+	struct account *a = t->net.trial.account;
+
+	if (!t->net.lockstep)
+		account_read(a, t->history, 0, r->end_ns);
+	for (const char *gap = NULL; (gap = buf_next_string(r->gaps, gap));)
+		account_add_gap(a, gap);
+	t->is_settled = true;
+	/* A shrunk run has only a few operations, and must pass once its bug is fixed. */
+	return account_settle(a, !failure_is_wanted() && !t->options.only, r->warnings);
+}
+
 /* A run that the system has broken proves nothing about the nodes. */
 static void withhold_verdict(struct trial *t, struct buf *why)
 {
@@ -99,7 +114,8 @@ static void withhold_verdict(struct trial *t, struct buf *why)
 }
 
 /* Prints the verdict, and records it for a search and for the report. */
-static void print_verdict(struct trial *t, const struct maelstrom_results *r, bool right, struct buf *why)
+static void print_verdict(struct trial *t, const struct maelstrom_results *r, bool right, enum exit_status status,
+			  struct buf *why)
 {
 	struct buf passed = { 0 };
 
@@ -117,6 +133,10 @@ static void print_verdict(struct trial *t, const struct maelstrom_results *r, bo
 		buf_printf(why, "; outside its limits: %.*s", (int)passed.len, passed.at);
 	}
 	t->report.failed = !right || passed.len;
+	if (!t->report.failed && status == EXIT_DONE && !settle_account(t, r)) {
+		t->report.failed = true;
+		buf_printf(why, "; but %s", failure_record()->message);
+	}
 	buf_printf(&t->report.verdict, "%s%s: %.*s", t->name, t->report.failed ? " fails" : "", (int)why->len, why->at);
 	if (right)
 		add_warnings(t, r->warnings);
@@ -198,7 +218,7 @@ static enum exit_status finish_run(void *what, const char *directory, enum exit_
 	if (broken)
 		withhold_verdict(t, &why);
 	else
-		print_verdict(t, &r, right, &why);
+		print_verdict(t, &r, right, status, &why);
 	if (!strcmp(r.finding->check, "unavailable cas all"))
 		snprintf(failure_record()->hint, sizeof(failure_record()->hint),
 			 "to test a register without cas, use --workload lin-kv:mix=read,write");
@@ -207,7 +227,7 @@ static enum exit_status finish_run(void *what, const char *directory, enum exit_
 	if (!broken && (keeps || (t->report.failed && !failure_is_wanted())))
 		report_explain(&t->report, failure_record());
 	print_rows(t, true);
-	results_rows(&r, &t->report.rows);
+	results_rows(&r, t, &t->report.rows);
 	snprintf(failure_record()->measurements, sizeof(failure_record()->measurements), "%.*s",
 		 (int)(t->report.rows.len - t->printed), t->report.rows.at + t->printed);
 	print_rows(t, false);
@@ -269,6 +289,7 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 		die_usage("--workload %s: %ju clients per node on %zu nodes exceed the limit of %d", t.name,
 			  (uintmax_t)t.options.clients, t.options.nodes, MAELSTROM_CLIENTS_MAX);
 	t.options.node = nodes;
+	t.options.strict = o->trial.strict;
 	t.options.seed = o->faults.model.seed;
 	t.options.faultless = !o->faults.model.nemesis && !o->faults.model.order_count && !o->faults.model.clients &&
 			      !o->real_time.listens && !o->faults.replay && !o->cluster.restart;
@@ -286,11 +307,13 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 		o->faults.trace = t.trace;
 	o->cluster.history = t.history;
 	o->cluster.workload = t.workload = maelstrom_new(&t.options);
+	o->trial.account = account_new(o);
 	o->trial.again = o->trial.twice ? maelstrom_new(&t.options) : NULL;
 	o->trial.over = (struct net_over){ finish_run, isatty(STDERR_FILENO) ? show : NULL, &t };
 	status = o->lockstep ? virtual_run(o) : net_run(o);
 	maelstrom_free(o->cluster.workload);
 	maelstrom_free(o->trial.again);
+	account_free(o->trial.account);
 	report_release(&t.report);
 	buf_release(&t.warnings);
 	free(nodes);

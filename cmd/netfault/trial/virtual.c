@@ -2,6 +2,7 @@
 #include "cmd/netfault/trial/virtual.h"
 #include "lib/base/cli/overwrite.h"
 #include "lib/base/output.h"
+#include "cmd/netfault/account/account.h"
 #include "cmd/netfault/evidence/blame.h"
 #include "cmd/netfault/evidence/words.h"
 #include "cmd/netfault/keep/keep.h"
@@ -26,7 +27,7 @@ static void clean_up(void)
 /* True if something reads the run's directory, which then has the trace and the output. */
 static bool is_examined(const struct net_options *o)
 {
-	return o->trial.judge || o->trial.keep || o->cluster.workload;
+	return o->trial.judge || o->trial.keep || o->trial.strict || o->cluster.workload;
 }
 
 static void move(const char *from, const char *to)
@@ -48,6 +49,7 @@ static enum exit_status run_again(struct net_options o, const struct input *inpu
 	if (!is_examined(&o))
 		o.faults.trace = second = scratch_path("trace.2");
 	o.cluster.workload = o.trial.again;
+	o.trial.account = NULL;
 	again = lockstep_run(&o, input, true);
 	move("run", "second");
 	move("first", "run");
@@ -94,6 +96,7 @@ enum exit_status virtual_run(const struct net_options *options)
 	struct net_options o = *options;
 	const bool judged = is_examined(&o) || o.trial.twice;
 	struct output traced = { .file = NULL };
+	struct account *own_account = NULL;     /* a workload has its own */
 	enum exit_status status;
 	struct input input;
 
@@ -112,7 +115,10 @@ enum exit_status virtual_run(const struct net_options *options)
 	atexit(clean_up);
 	signals_begin();
 	o.cluster.history = o.cluster.workload ? scratch_path("run/history") : NULL;
-	status = judged ? run_judged(o, &input, &traced) : lockstep_run(&o, &input, false);
+	if (!o.cluster.workload && (is_examined(&o) || failure_is_wanted()))
+		o.trial.account = own_account = account_new(&o);
+	status = judged ? run_judged(o, &input, &traced) : judge_coverage(&o, lockstep_run(&o, &input, false));
+	account_free(own_account);
 	if (signals_came())
 		blame_interrupted();
 	if ((status == EXIT_NO || signals_came()) && *failure_record()->hint && !o.cluster.workload && !failure_is_wanted())

@@ -12,6 +12,7 @@
 #include "cmd/simtime/inet/transfer.h"
 #include "cmd/simtime/inet/udp.h"
 #include "cmd/simtime/kit/config.h"
+#include "cmd/simtime/kit/procfs.h"
 
 #include <fcntl.h>
 #include <linux/netlink.h>
@@ -82,6 +83,25 @@ static void refuse_socket(struct thread *t, int error)
 	call_refuse(t, call, error);
 }
 
+/* Returns the value of VIRTUAL_OWNER_KEY for the thread's sockets.  The variable is inherited, so it also marks an adapter's children. */
+static uint64_t adapter_of(const struct thread *t)
+{
+	static const char name[] = "FAULTLINE_CLIENT=";
+	FILE *environment = fopen(PROCFS_PATH("/proc/%d/environ", t->tid), "re");
+	char *variable = NULL;
+	size_t room = 0;
+	uint64_t owner = 0;
+
+	if (!environment)
+		return 0;
+	while (!owner && getdelim(&variable, &room, '\0', environment) > 0)
+		if (!strncmp(variable, name, strlen(name)))
+			owner = (uint64_t)(uint32_t)strtoul(variable + strlen(name), NULL, 10) + 1;
+	free(variable);
+	fclose(environment);
+	return owner;
+}
+
 void inet_sys_socket(struct thread *t)
 {
 	const int family = (int)t->call.args[0], protocol = (int)t->call.args[2];
@@ -103,6 +123,7 @@ void inet_sys_socket(struct thread *t)
 	if (family == AF_NETLINK)
 		s->netlink_protocol = protocol;
 	s->nonblocking = flags & SOCK_NONBLOCK;
+	s->owner = sim.host ? adapter_of(t) : 0;
 	fd = pair_open(s, t, -1, flags & SOCK_CLOEXEC);
 	/* A program in a network namespace of its own keeps the kernel's sockets. */
 	if (fd == -EXDEV && !sim.host)

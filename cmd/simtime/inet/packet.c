@@ -21,12 +21,13 @@
 #define DATA_KEY ",\"data\":"
 #define SUM_KEY ",\"sum\":"
 
-enum { DELAYED, FROM, TO, IP, ID, SEQ, ACK, WINDOW, TSVAL, TSECR, URGENT, NUMBERS };
+enum { DELAYED, FROM, TO, OWNER, IP, ID, SEQ, ACK, WINDOW, TSVAL, TSECR, URGENT, NUMBERS };
 
 static const char *const number_keys[NUMBERS] = {
 	[DELAYED] = ",\"delayed\":",
 	[FROM] = ",\"from\":",
 	[TO] = ",\"to\":",
+	[OWNER] = VIRTUAL_OWNER_KEY,
 	[IP] = ",\"ip\":",
 	[ID] = ",\"id\":",
 	[SEQ] = ",\"seq\":",
@@ -131,6 +132,7 @@ static void write_numbers(const struct packet *p)
 		[DELAYED] = p->delayed,
 		[FROM] = p->from.port,
 		[TO] = p->to.port,
+		[OWNER] = p->owner,
 		[ID] = p->id,
 		[SEQ] = p->seq,
 		[ACK] = p->ack,

@@ -26,6 +26,7 @@ struct packet {
 	enum packet_type type;
 	struct endpoint from, to;
 	size_t len;                     /* of the data */
+	uint64_t owner;                 /* see VIRTUAL_OWNER_KEY; 0: none */
 
 	/* TCP. */
 	uint64_t id;                    /* of the connection, since a restarted host may use the same ports again */

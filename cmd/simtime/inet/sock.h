@@ -45,6 +45,7 @@ struct sock {
 	bool datagrams;
 	uint64_t cookie;                /* counts the sockets from 1 */
 	uid_t uid;                      /* of its creator */
+	uint64_t owner;                 /* see VIRTUAL_OWNER_KEY; 0: none */
 	int state;                      /* TCP_CLOSE, TCP_LISTEN, TCP_SYN_SENT, TCP_SYN_RECV or TCP_ESTABLISHED */
 	/* What connect has reported to the program.  This lags behind `state`, as socket.state does in Linux. */
 	enum { SOCK_UNCONNECTED, SOCK_CONNECTING, SOCK_CONNECTED } connect_state;

@@ -57,6 +57,8 @@ static struct packet make_header(const struct sock *s, enum packet_type type)
 	/* Nothing acknowledges a pure ACK, so it needs no timestamp. */
 	if (type != PACKET_ACK)
 		p.tsval_us = 1 + sched.now_ns / 1000;
+	if (type == PACKET_SYN)
+		p.owner = s->owner;
 	if (tp->snd_up > tp->snd_una)
 		p.urgent = tp->snd_up;
 	return p;

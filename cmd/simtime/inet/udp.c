@@ -167,7 +167,7 @@ static int begin_datagram(struct sock *s, struct thread *t, const struct message
 		return -EPIPE;
 	up->pending = true;
 	up->pending_is_local = route.local;
-	up->pending_header = (struct packet){ .type = PACKET_UDP, .from = route.from, .to = route.to };
+	up->pending_header = (struct packet){ .type = PACKET_UDP, .from = route.from, .to = route.to, .owner = s->owner };
 	udp_cmsg_send(s, t, m, &up->pending_header);
 	return 0;
 }

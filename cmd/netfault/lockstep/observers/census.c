@@ -1,37 +1,32 @@
 /* census: see census.h */
 #include "cmd/netfault/lockstep/observers/census.h"
+#include "cmd/netfault/account/account.h"
+#include "cmd/netfault/account/number.h"
 #include "cmd/netfault/kit/failure.h"
-#include "cmd/netfault/lockstep/observers/recovery.h"
 #include "cmd/netfault/sandbox/scratch.h"
+#include "lib/format/virtual.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-/* The value of a host's CLOCK_MONOTONIC at the start of a run. */
-static const uint64_t MONOTONIC_START_NS = 1000000000000;
-
-enum { TYPE, F, VALUE, TIME, FIELDS };
+/* The value of CLOCK_MONOTONIC under simtime at the start of a run. */
+static const int64_t MONOTONIC_START_NS = 1000000000000;
 
 /* --- During the run --- */
 
-void census_open(struct census *c, const struct processes *all)
+static const char *history_path(void)
 {
-	*c = (struct census){ .all = all, .exchanged_data = must_calloc(all->nodes, sizeof(bool)) };
-	if (c->all->run->options->virtual_time.hosts && c->all->directory && failure_is_wanted() && !c->all->run->quiet)
-		c->history = scratch_text("%s/history", c->all->directory);
+	return scratch_path("run/history");
 }
 
-/* Whether a restart is a fault depends on its nodes, so census_restart counts it. */
-static bool starts_fault(const struct fault_order *o)
+void census_open(struct census *c, const struct processes *all)
 {
-	if (o->ends || o->kind == FAULT_ORDER_HEAL || o->kind == FAULT_ORDER_CALM || o->kind == FAULT_ORDER_RESUME)
-		return false;
-	if (o->kind == FAULT_ORDER_DISK)
-		return o->disk.error || o->disk.delay_ns;
-	if (o->kind == FAULT_ORDER_SKEW)
-		return o->offset_ns || o->drift < 1 || o->drift > 1;
-	return o->kind != FAULT_ORDER_RESTART;
+	*c = (struct census){
+		.all = all, .account = all->run->options->trial.account, .exchanged_data = must_calloc(all->nodes, sizeof(bool)),
+	};
+	if (c->account)
+		c->history = history_path();
 }
 
 void census_restart(struct census *c, const struct fault_order *o)
@@ -57,137 +52,84 @@ static bool is_fault_in_force(const struct census *c)
 
 void census_faults(struct census *c, const struct fault_out *applied)
 {
-	const uint64_t faults_before = c->faults;
+	uint64_t started = c->restarts;
 	struct stat st;
 
-	if (!c->history)
-		return;
-	for (size_t i = 0; i < applied->count; i++)
-		c->faults += starts_fault(&applied->orders[i]);
-	c->faults += c->restarts;
 	c->restarts = 0;
 	c->last_restart = NULL;
-	if (!c->faults)
+	if (!c->account)
 		return;
-	MUST_RESERVE(c->change, c->room, c->changes + 1);
-	c->change[c->changes++] = (struct census_change){
-		.at_ns = c->all->run->now_ns, .in_force = is_fault_in_force(c),
-		.history_bytes = stat(c->history, &st) ? 0 : (uint64_t)st.st_size,
-	};
-	if (c->faults > faults_before)
-		c->changes_to_last_start = c->changes;
+	for (size_t i = 0; i < applied->count; i++)
+		started += account_is_fault(&applied->orders[i]);
+	account_add_change(c->account, c->all->run->now_ns, started, is_fault_in_force(c),
+			   stat(c->history, &st) ? 0 : (uint64_t)st.st_size);
+}
+
+/* --- Packets --- */
+
+/* Returns the number after the key, or 0. */
+static uint64_t find_number(struct wire_text header, const char *key)
+{
+	const char *found = memmem(header.p, header.len, key, strlen(key));
+
+	return found ? strtoull(found + strlen(key), NULL, 10) : 0;
+}
+
+/* Returns the place for the adapter that owns a port of a client host. */
+static uint64_t *owner_of(struct census *c, const struct router_end *client, uint64_t port)
+{
+	const uint32_t known = c->ports.count, number = must_number(&c->ports, &c->memory, (uint64_t)(uintptr_t)client << 16 ^ port);
+
+	MUST_RESERVE(c->owner, c->room, c->ports.count);
+	if (number == known)
+		c->owner[number] = 0;
+	return &c->owner[number];
+}
+
+/* A connection attempt counts as a request, and only data counts as a reply. */
+static void add_contact(struct census *c, const struct router_end *from, const struct router_end *to, struct wire_text header,
+			bool has_data)
+{
+	static const char syn[] = "\"type\":\"syn\"";
+	const bool is_reply = from->role == ROUTER_NODE, connects = memmem(header.p, header.len, syn, strlen(syn));
+	const uint64_t adapter = find_number(header, VIRTUAL_OWNER_KEY);
+	uint64_t *owner;
+
+	if (!has_data && (is_reply || !connects))
+		return;
+	owner = owner_of(c, is_reply ? to : from, find_number(header, is_reply ? ",\"to\":" : ",\"from\":"));
+	if (connects || (adapter && !is_reply))
+		*owner = adapter;
+	account_add_contact(c->account, *owner, (is_reply ? from : to)->index, is_reply, c->all->run->now_ns);
 }
 
 void census_packet(struct census *c, const struct router_end *from, const struct router_end *to, const char *line, size_t len)
 {
-	static const char payload[] = ",\"data\":";
+	static const char key[] = ",\"data\":";
+	const char *data;
 
-	if (!c->history || !from || from->role != ROUTER_NODE || to->role != ROUTER_NODE)
+	if (!c->account || !from || (from->role != ROUTER_NODE && to->role != ROUTER_NODE))
 		return;
-	if (c->exchanged_data[from->index] && c->exchanged_data[to->index])
+	if (from->role == to->role && c->exchanged_data[from->index] && c->exchanged_data[to->index])
 		return;
-	if (memmem(line, len, payload, strlen(payload)))
+	data = memmem(line, len, key, strlen(key));
+	if (from->role != to->role)
+		add_contact(c, from, to, (struct wire_text){ line, data ? (size_t)(data - line) : len }, data);
+	else if (data)
 		c->exchanged_data[from->index] = c->exchanged_data[to->index] = true;
 }
 
-/* --- The history --- */
-
-/* A transaction is a list such as [["r",1,null],["append",1,7]]. */
-static bool transaction_writes(const struct wire_value *steps)
-{
-	struct wire_walk all, one;
-	struct wire_value step, f;
-
-	if (!steps->kind || !wire_walk_init(&all, steps->json))
-		return false;
-	while (wire_walk_next(&all, &step))
-		if (wire_walk_init(&one, step.json) && wire_walk_next(&one, &f) && !wire_is(&f, "r") &&
-		    !wire_is(&f, "read"))
-			return true;
-	return false;
-}
-
-static bool is_write(const struct wire_value *field)
-{
-	if (wire_is(&field[F], "txn"))
-		return transaction_writes(&field[VALUE]);
-	return !wire_is(&field[F], "read") && !wire_is(&field[F], "get") && !wire_is(&field[F], "poll");
-}
-
-/* Returns the number of changes that precede a completion, whose line starts at this offset of the history. */
-static size_t changes_before(const struct census *c, const struct wire_value *time, uint64_t offset)
-{
-	size_t low = 0, high = c->changes;
-	uint64_t time_ns;
-	/* A host can be slightly ahead of the network. */
-	const bool timed = wire_u64(time, &time_ns) && time_ns >= MONOTONIC_START_NS &&
-			   time_ns - MONOTONIC_START_NS <= 2 * c->all->run->now_ns;
-
-	while (low < high) {
-		const size_t middle = (low + high) / 2;
-		const struct census_change *change = &c->change[middle];
-
-		if (timed ? change->at_ns <= time_ns - MONOTONIC_START_NS : change->history_bytes <= offset)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
-}
-
-static void count_line(const struct census *c, struct coverage *found, struct recovery *recovery, struct wire_text line, uint64_t offset)
-{
-	struct wire_value field[FIELDS];
-	struct json_scan error;
-	size_t changes;
-
-	if (*line.p != '{' || !wire_alone(line.p, line.len, &error).kind)
-		return;
-	wire_body(WIRE_NAMES("type", "f", "value", "time"), line, field);
-	found->has_history |= field[TYPE].kind == WIRE_STRING;
-	if (wire_is(&field[F], "admin")) {
-		found->actions += wire_is(&field[TYPE], "invoke");
-		found->actions_succeeded += wire_is(&field[TYPE], "ok");
-		return;
-	}
-	changes = changes_before(c, &field[TIME], offset);
-	recovery_add(recovery, line, changes >= c->changes_to_last_start && (!changes || !c->change[changes - 1].in_force));
-	if (!wire_is(&field[TYPE], "ok"))
-		return;
-	if (!changes)
-		found->succeeded[COVERAGE_BEFORE]++;
-	else if (c->change[changes - 1].in_force)
-		found->succeeded[COVERAGE_DURING]++;
-	else
-		found->succeeded[COVERAGE_AFTER]++;
-	found->write_before_fault |= changes < c->changes_to_last_start && is_write(field);
-}
-
-static void count_operations(const struct census *c, struct coverage *found)
-{
-	struct stat st;
-	struct recovery recovery = { .client = NULL };
-	FILE *history;
-	char *text = NULL;
-	size_t room = 0;
-	uint64_t offset = 0;
-
-	/* Opening a FIFO would block. */
-	if (stat(c->history, &st) || !S_ISREG(st.st_mode) || !(history = fopen(c->history, "re")))
-		return;
-	for (ssize_t len; (len = getline(&text, &room, history)) > 0; offset += (uint64_t)len)
-		count_line(c, found, &recovery, (struct wire_text){ text, strcspn(text, "\r\n") }, offset);
-	recovery_warn(&recovery, c->all->run);
-	recovery_release(&recovery);
-	free(text);
-	fclose(history);
-}
+/* --- After the run --- */
 
 static void find_silent_node(const struct census *c, struct coverage *found)
 {
-	for (size_t i = 0; c->all->nodes > 1 && i < c->all->nodes && !*found->silent_node; i++)
-		if (!c->exchanged_data[i])
-			snprintf(found->silent_node, sizeof(found->silent_node), "%s", c->all->process[i].end->name);
+	for (size_t i = 0; c->all->run->options->virtual_time.hosts && c->all->nodes > 1 && i < c->all->nodes; i++) {
+		if (c->exchanged_data[i])
+			continue;
+		coverage_add_chance_gap(found, scratch_text("a node, such as '%s', never exchanged data with another node: "
+							    "check that the nodes form one cluster", c->all->process[i].end->name));
+		return;
+	}
 }
 
 static bool is_failed_flush_untested(const struct disks *disks)
@@ -198,30 +140,27 @@ static bool is_failed_flush_untested(const struct disks *disks)
 	return false;
 }
 
-static bool plans_fault(const struct fault_options *o)
-{
-	for (size_t i = 0; i < o->order_count; i++) {
-		const struct fault_order *order = &o->orders[i];
-
-		if (!order->permanent && (starts_fault(order) || order->kind == FAULT_ORDER_RESTART))
-			return true;
-	}
-	return false;
-}
-
 void census_close(struct census *c, const struct disks *disks, const struct point_kinds *kinds)
 {
-	struct coverage found = {
-		.measured = true, .faults = c->faults, .has_plan = plans_fault(&c->all->run->options->faults.model),
-		.disk_exits = disks->excused_exits, .failed_flush_untested = is_failed_flush_untested(disks),
-	};
+	struct coverage *found = &failure_record()->coverage;
 
-	if (c->history && c->all->run->status == EXIT_DONE) {
-		count_operations(c, &found);
-		find_silent_node(c, &found);
-		kinds_list(kinds, &found);
-		failure_record()->coverage = found;
+	if (c->account && c->all->run->status == EXIT_DONE) {
+		found->counts.disk_exits = disks->excused_exits;
+		find_silent_node(c, found);
+		if (is_failed_flush_untested(disks))
+			coverage_add_chance_gap(found, "no power failure followed an EIO, so lost data can stay hidden: "
+						"add crash-all to --nemesis, or a crash to the plan");
+		kinds_list(kinds, found);
 	}
-	free(c->change);
+	memory_release(&c->memory);
+	free(c->owner);
 	free(c->exchanged_data);
+}
+
+void census_read_history(const struct run *run)
+{
+	const struct net_options *o = run->options;
+
+	account_read(o->trial.account, history_path(), o->virtual_time.simtime && !o->cluster.workload ? MONOTONIC_START_NS : 0,
+		     run->now_ns);
 }

@@ -1,11 +1,7 @@
 /*
- * census: measures the coverage (cmd/netfault/kit/coverage.h) of a run of --hosts in a search.
+ * census: passes the faults and the packets of a run in virtual time to its account (cmd/netfault/account/account.h).
  *
- * During the run it only notes when faults start and end.  Afterwards it reads the file `history` once.  A completion
- * is dated by its `time` if that is on the hosts' monotonic clock, which no fault skews on a client.  Any other
- * completion is dated by the size that the file had at each change of the faults.
- *
- * Invariant: the changes are in order of time.  Measuring does not affect the run.
+ * Invariant: measuring does not affect the run.
  */
 #ifndef LOCKSTEP_CENSUS_H
 #define LOCKSTEP_CENSUS_H
@@ -13,22 +9,17 @@
 #include "cmd/netfault/lockstep/process/disk.h"
 #include "cmd/netfault/points/kinds.h"
 
-/* A moment at which faults started or ended. */
-struct census_change {
-	uint64_t at_ns, history_bytes;
-	bool in_force;                  /* some fault is in force from then on */
-};
-
 struct census {
 	const struct processes *all;
+	struct account *account;        /* NULL: this run is not measured */
+	const char *history;            /* the path */
 	bool *exchanged_data;           /* by node: with another node */
-	const char *history;            /* the path; NULL: this run is not measured */
-	struct census_change *change;
-	size_t changes, room;
-	size_t changes_to_last_start;   /* the number of changes up to and including the last fault's start */
-	uint64_t faults;
-	uint64_t restarts;              /* the orders of census_restart that `faults` does not include yet */
+	uint64_t restarts;              /* the orders of census_restart that the account lacks */
 	const struct fault_order *last_restart;
+	struct memory memory;
+	struct numbering ports;         /* of client hosts */
+	uint64_t *owner;                /* by port: its adapter, as in account_add_contact */
+	size_t room;
 };
 
 void census_open(struct census *, const struct processes *);
@@ -38,7 +29,9 @@ void census_restart(struct census *, const struct fault_order *);
 void census_faults(struct census *, const struct fault_out *);
 /* Call for each packet that reaches a host. */
 void census_packet(struct census *, const struct router_end *from, const struct router_end *to, const char *line, size_t len);
-/* Call after all hosts have ended.  If the run has passed, puts its coverage into the failure record. */
+/* Call after all hosts have ended.  If the run has passed, adds to the coverage in the failure record. */
 void census_close(struct census *, const struct disks *, const struct point_kinds *);
+/* Call after the history was closed, and before a judge can change it. */
+void census_read_history(const struct run *);
 
 #endif

@@ -130,6 +130,8 @@ static void fill_environment(char **word, const struct process *p)
 	else
 		*word++ = scratch_text("FAULTLINE_LOCKSTEP=1");
 	*word++ = scratch_text("FAULTLINE_SEED=%ju", (uintmax_t)all->cluster->network.seed);
+	if (p->run->options->trial.strict)
+		*word++ = scratch_text("FAULTLINE_STRICT=1");
 	if (o->simtime || p->journal)
 		*word++ = scratch_text(VIRTUAL_ENV "=%d:%ju:%ju:%ju", o->simtime ? TALK_FD : -1,
 				       (uintmax_t)fault_bits(draws, p->starts), (uintmax_t)o->look_ns,

@@ -4,12 +4,10 @@
  * A client of kvload --exec is identified by the fields `client` and `adapter` of its invocations, because it gets a new process
  * after each unknown outcome.  Any other client is one process.
  */
-#ifndef NETFAULT_LOCKSTEP_OBSERVERS_RECOVERY_H
-#define NETFAULT_LOCKSTEP_OBSERVERS_RECOVERY_H
+#ifndef NETFAULT_ACCOUNT_RECOVERY_H
+#define NETFAULT_ACCOUNT_RECOVERY_H
 
-#include "lib/base/json/wire.h"
-#include "lib/core/kit/index.h"
-#include "cmd/netfault/kit/run.h"
+#include "cmd/netfault/account/number.h"
 
 struct recovery_client {
 	char host[WIRE_NAME_BYTES_MAX + 1];     /* or empty */
@@ -30,7 +28,7 @@ struct recovery {
 
 /* Adds the next line of the history, which is a JSON object. */
 void recovery_add(struct recovery *, struct wire_text line, bool is_after_faults);
-void recovery_warn(const struct recovery *, const struct run *);
+void recovery_warn(const struct recovery *);
 void recovery_release(struct recovery *);
 
 #endif

@@ -1,5 +1,6 @@
 /* recovery: see recovery.h */
-#include "cmd/netfault/lockstep/observers/recovery.h"
+#include "cmd/netfault/account/recovery.h"
+#include "cmd/netfault/kit/failure.h"
 #include "cmd/netfault/sandbox/scratch.h"
 
 #include <stdlib.h>
@@ -7,19 +8,10 @@
 enum { WARNINGS_MAX = 10 };
 enum { TYPE, F, PROCESS, CLIENT, ADAPTER, FIELDS };
 
-static uint32_t must_number(struct recovery *r, struct numbering *numbering, uint64_t key)
-{
-	const uint32_t number = numbering_add(numbering, &r->memory, key);
-
-	if (number == INDEX_NONE)
-		die_of_memory(numbering->count * sizeof(key));
-	return number;
-}
-
 /* Returns the client of an invocation, and assigns the process to it. */
 static struct recovery_client *identify(struct recovery *r, const struct wire_value *field, uint64_t process)
 {
-	const uint32_t known = r->clients.count, of_process = must_number(r, &r->processes, process);
+	const uint32_t known = r->clients.count, of_process = must_number(&r->processes, &r->memory, process);
 	struct recovery_client c = { .number = 0 };
 	uint32_t number;
 
@@ -28,7 +20,7 @@ static struct recovery_client *identify(struct recovery *r, const struct wire_va
 		c.number = process;
 	if (!wire_string(&field[CLIENT], c.host, WIRE_NAME_BYTES_MAX))
 		*c.host = '\0';
-	number = must_number(r, &r->clients, fault_stream(2 * c.number + c.is_adapter, c.host, "", 0, "", 0).key);
+	number = must_number(&r->clients, &r->memory, fault_stream(2 * c.number + c.is_adapter, c.host, "", 0, "", 0).key);
 	MUST_RESERVE(r->client, r->client_room, r->clients.count);
 	MUST_RESERVE(r->client_of, r->process_room, r->processes.count);
 	if (number == known)
@@ -66,7 +58,7 @@ static const char *problem_of(const struct recovery_client *c)
 	return c->is_adapter && c->is_reading ? "did not complete its final reads" : NULL;
 }
 
-void recovery_warn(const struct recovery *r, const struct run *run)
+void recovery_warn(const struct recovery *r)
 {
 	size_t count = 0;
 
@@ -74,11 +66,11 @@ void recovery_warn(const struct recovery *r, const struct run *run)
 		const struct recovery_client *c = &r->client[i];
 
 		if (problem_of(c) && count++ < WARNINGS_MAX)
-			run_warn_untested(run, scratch_text("client %ju%s%s %s, so its server was not checked", (uintmax_t)c->number,
-							    *c->host ? " of " : "", c->host, problem_of(c)));
+			failure_warn_untested(scratch_text("client %ju%s%s %s, so its server was not checked", (uintmax_t)c->number,
+							   *c->host ? " of " : "", c->host, problem_of(c)));
 	}
 	if (count > WARNINGS_MAX)
-		run_warn_untested(run, scratch_text("%zu clients in all did not recover", count));
+		failure_warn_untested(scratch_text("%zu clients in all did not recover", count));
 }
 
 void recovery_release(struct recovery *r)

@@ -1,0 +1,217 @@
+/*
+ * gaps: see account.h.  Decides what a run has left untested.  Each gap ends with its remedy.
+ *
+ * Reads or writes have "stalled" if they kept failing until the end, for longer than an election takes.  That is a gap in any
+ * seed.  If the run has only ended too soon to tell, that is a chance gap.
+ */
+#include "cmd/netfault/account/inside.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+enum { STALL_FAILURES = 3, DOUBT_FAILURES = 10, NAMES_MAX = 5, TEXT_BYTES = 1024 };
+static const uint64_t STALL_NS = 3000000000;
+
+enum weight { CERTAIN, CHANCE };
+
+__attribute__((format(printf, 3, 4)))
+static void add(struct account *a, enum weight weight, const char *fmt, ...)
+{
+	char text[TEXT_BYTES];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	if (weight == CERTAIN)
+		account_add_gap(a, text);
+	else
+		coverage_add_chance_gap(a->coverage, text);
+}
+
+static bool has_stalled(const struct tally *t)
+{
+	return t->failures >= STALL_FAILURES && t->failing_until_ns - t->failing_from_ns >= STALL_NS;
+}
+
+static bool works(const struct tally *t)
+{
+	return t->succeeded_after && t->failures < DOUBT_FAILURES && !has_stalled(t);
+}
+
+static const char *when(const struct account *a)
+{
+	return a->changes ? "after the last fault" : "at the end";
+}
+
+/* Returns how to make the end of the run conclusive. */
+static const char *remedy(const struct account *a)
+{
+	if (a->changes && a->change[a->changes - 1].in_force)
+		return "end the faults before the load ends, for example with --calm";
+	return a->options->trial.strict ? "let the clients continue for longer" : "use --strict, or FAULTLINE_STRICT=1 in bats";
+}
+
+/* --- Nodes --- */
+
+typedef bool node_test(const struct account_node *);
+
+static bool reads_stalled(const struct account_node *n)
+{
+	return has_stalled(&n->reads);
+}
+
+static bool writes_stalled(const struct account_node *n)
+{
+	return has_stalled(&n->writes) && !reads_stalled(n);
+}
+
+static bool is_unread(const struct account_node *n)
+{
+	return !n->reads.successes && !reads_stalled(n);
+}
+
+static bool is_unconfirmed(const struct account_node *n)
+{
+	return !works(&n->reads) && !is_unread(n) && !reads_stalled(n);
+}
+
+/* Writes the names of the nodes that must serve and pass the test.  Returns their number. */
+static size_t list(const struct account *a, node_test *test, struct buf *names)
+{
+	size_t count = 0;
+
+	names->len = 0;
+	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++)
+		if (n->must_serve && test(n) && count++ < NAMES_MAX)
+			buf_printf(names, "%s%s", names->len ? ", " : "", n->name);
+	buf_printf(names, "%s%c", count > NAMES_MAX ? ", ..." : "", '\0');
+	return count;
+}
+
+/* A standby may refuse writes, but not in a system whose nodes all accepted them at the start. */
+static bool all_nodes_wrote(const struct account *a)
+{
+	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++)
+		if (n->must_serve && !n->writes.succeeded_before)
+			return false;
+	return true;
+}
+
+static void check_writes(struct account *a, struct buf *names)
+{
+	const struct tally *stalled = NULL;
+	uint64_t attempts = 0;
+
+	for (const struct account_node *n = a->node; n <= a->node + a->nodes; n++) {
+		attempts += n->writes.attempts;
+		a->coverage->counts.writes_recovered |= works(&n->writes);
+		if (has_stalled(&n->writes))
+			stalled = &n->writes;
+	}
+	if (a->coverage->counts.writes_recovered) {
+		if (all_nodes_wrote(a) && list(a, writes_stalled, names))
+			add(a, CERTAIN, "writes did not recover at %s, although other nodes accept them: look for the cause in the logs",
+			    names->at);
+	} else if (stalled) {
+		add(a, CERTAIN, "writes did not recover: all failed or timed out in the last %.1f s: look for the cause in the logs",
+		    (double)(stalled->failing_until_ns - stalled->failing_from_ns) / 1e9);
+	} else if (attempts) {
+		add(a, CHANCE, "no write succeeded %s, so the recovery was not tested: %s", when(a), remedy(a));
+	} else {
+		add(a, CHANCE, "no client tried to write, so the run proves little: add writes to the load");
+	}
+}
+
+static void check_reads(struct account *a, struct buf *names)
+{
+	uint64_t attempts = 0;
+	size_t missing = 0;
+
+	for (const struct account_node *n = a->node; n <= a->node + a->nodes; n++) {
+		attempts += n->reads.attempts;
+		missing += n->must_serve && !works(&n->reads);
+	}
+	a->coverage->counts.nodes_recovered = !missing;
+	if (!attempts) {
+		add(a, CHANCE, "no client tried to read, so the writes were not checked: add reads to the load");
+		return;
+	}
+	if (attempts == a->node[a->nodes].reads.attempts && !a->options->virtual_time.hosts) {
+		add(a, CHANCE, "the history does not show which nodes served: add the field \"node\" to its lines");
+		return;
+	}
+	if (list(a, reads_stalled, names))
+		add(a, CERTAIN, "reads at %s kept failing until the end: look for the cause in the logs, "
+		    "or name the nodes that must serve in --members", names->at);
+	if (list(a, is_unread, names))
+		add(a, CHANCE, "no read succeeded at %s, so not every replica was checked: spread the clients over the nodes, "
+		    "or name the nodes that must serve in --members", names->at);
+	/* If no write has succeeded either, that gap has the same cause. */
+	if (list(a, is_unconfirmed, names) && a->coverage->counts.writes_recovered)
+		add(a, CHANCE, "no read succeeded at %s %s, so not every replica was checked: %s", names->at, when(a), remedy(a));
+}
+
+/* --- What the checker has to accept --- */
+
+static void check_evidence(struct account *a)
+{
+	const struct element_losses losses = elements_losses(&a->elements);
+	struct coverage_counts *c = &a->coverage->counts;
+
+	c->unreturned = losses.unreturned;
+	c->compacted = losses.compacted;
+	if (losses.unreturned)
+		add(a, CERTAIN, "acknowledged elements were never dequeued (%ju), and only dequeues of unknown outcome can explain that: "
+		    "report a request that was not sent as fail, and remove an element only after it was returned",
+		    (uintmax_t)losses.unreturned);
+	if (losses.unexcused)
+		add(a, CERTAIN, "acknowledged events were reported as compacted (%ju), although no operator action followed them: "
+		    "they may be lost, so let the server retain all events, or compact them by an action", (uintmax_t)losses.unexcused);
+	if (2 * c->unknown > a->changing)
+		add(a, CHANCE, "most writes have an unknown outcome (%ju of %ju), so the verdict proves little: "
+		    "report a request that was not sent as fail, or raise the clients' timeout", (uintmax_t)c->unknown,
+		    (uintmax_t)a->changing);
+}
+
+/* --- The whole run --- */
+
+static bool plans_fault(const struct fault_options *o)
+{
+	for (const struct fault_order *order = o->orders; order < o->orders + o->order_count; order++)
+		if (!order->permanent && (account_is_fault(order) || order->kind == FAULT_ORDER_RESTART))
+			return true;
+	return false;
+}
+
+void account_find_gaps(struct account *a)
+{
+	const struct net_options *o = a->options;
+	struct coverage_counts *c = &a->coverage->counts;
+	struct buf names = { 0 };
+
+	c->runs = 1;
+	c->nodes = (uint32_t)a->nodes;
+	for (size_t i = 0; i < least(a->nodes, COVERAGE_NODES_MAX); i++) {
+		snprintf(c->node[i].name, sizeof(c->node[i].name), "%s", a->node[i].name);
+		c->node[i].reads = a->node[i].reads.successes;
+		c->node[i].writes = a->node[i].writes.successes;
+	}
+	if (!c->faults && o->faults.model.nemesis)
+		add(a, CHANCE, GAP_IDLE_NEMESIS);
+	if (!c->faults && plans_fault(&o->faults.model))
+		add(a, CHANCE, "no fault of the plan started: schedule the faults before --calm and the end of the clients");
+	if (!c->histories) {
+		if (o->trial.strict && o->topology.clients > (o->virtual_time.ready ? 1 : 0))
+			add(a, CHANCE, "the operations are unknown: let the clients write them to the file 'history'");
+		return;
+	}
+	check_writes(a, &names);
+	check_reads(a, &names);
+	check_evidence(a);
+	if (c->faults && !a->write_before_fault)
+		add(a, CHANCE, "no write was acknowledged before a fault: %s",
+		    o->virtual_time.hosts ? "use --ready, or raise --calm" : "start the faults later, or make the run longer");
+	recovery_warn(&a->recovery);
+	buf_release(&names);
+}

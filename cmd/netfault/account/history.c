@@ -1,0 +1,234 @@
+/* history: see account.h.  Pairs the lines of a history, and counts each operation for its nodes. */
+#include "cmd/netfault/account/inside.h"
+#include "lib/core/kit/lower_bound.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+enum { TYPE, F, KEY, VALUE, CODE, TIME, PROCESS, NODE, ADAPTER, OLDEST, FIELDS };
+
+/* When a line was written.  Without a usable time, that is only known to be between two changes of the faults. */
+struct moment {
+	size_t changes;                 /* that precede it */
+	uint64_t earliest_ns, latest_ns;
+};
+
+struct operation {
+	bool is_pending;
+	bool may_change;
+	unsigned effect;
+	uint64_t adapter;               /* as in account_add_contact */
+	size_t node;                    /* that a line names; or the number of nodes */
+	struct moment start;
+	struct element_request request;
+};
+
+struct reader {
+	struct account *account;
+	int64_t origin_ns;
+	uint64_t end_ns;
+	uint64_t offset;                /* of the current line */
+	struct wire_value field[FIELDS];
+	struct memory memory;
+	struct numbering processes;
+	struct operation *operation;    /* by process */
+	size_t room;
+};
+
+static struct wire_text text_of(const struct wire_value *v)
+{
+	return v->kind == WIRE_STRING ? (struct wire_text){ v->json.p + 1, v->json.len - 2 } : wire_text_of("");
+}
+
+/* A host can be slightly ahead of the network, so a time may lie beyond the end. */
+static struct moment date(const struct reader *r)
+{
+	const struct account *a = r->account;
+	uint64_t at_ns;
+	size_t changes;
+
+	if (wire_u64(&r->field[TIME], &at_ns) && (at_ns -= (uint64_t)r->origin_ns) / 2 <= r->end_ns)
+		return (struct moment){ account_changes_until(a, at_ns), at_ns, at_ns };
+	changes = LOWER_BOUND(a->change, 0, a->changes, history_bytes, r->offset + 1);
+	return (struct moment){
+		changes, changes ? a->change[changes - 1].at_ns : 0, changes < a->changes ? a->change[changes].at_ns : r->end_ns,
+	};
+}
+
+static enum coverage_phase phase_of(const struct account *a, struct moment m)
+{
+	return !m.changes ? COVERAGE_BEFORE : a->change[m.changes - 1].in_force ? COVERAGE_DURING : COVERAGE_AFTER;
+}
+
+static bool follows_faults(const struct account *a, struct moment m)
+{
+	return m.changes >= a->changes_to_last_start && phase_of(a, m) != COVERAGE_DURING;
+}
+
+/* Returns `otherwise` if the line names no node. */
+static size_t find_node(const struct reader *r, size_t otherwise)
+{
+	for (size_t i = 0; r->field[NODE].kind && i < r->account->nodes; i++)
+		if (wire_is(&r->field[NODE], r->account->node[i].name))
+			return i;
+	return otherwise;
+}
+
+/* --- Counting --- */
+
+static void count_in_tally(const struct account *a, struct tally *t, const struct operation *op, struct moment end, bool succeeded)
+{
+	t->attempts++;
+	if (succeeded) {
+		t->successes++;
+		t->succeeded_before |= !end.changes;
+		t->succeeded_after |= follows_faults(a, end);
+		t->succeeded_ns = end.earliest_ns;
+		t->failures = 0;
+	} else if (follows_faults(a, op->start) && op->start.latest_ns >= t->succeeded_ns) {
+		t->failing_from_ns = t->failures++ ? least(t->failing_from_ns, op->start.latest_ns) : op->start.latest_ns;
+		t->failing_until_ns = later(end.earliest_ns, t->failing_from_ns);
+	}
+}
+
+static void count_at_node(struct account *a, size_t node, const struct operation *op, struct moment end, bool succeeded)
+{
+	if (op->effect & EFFECT_READ)
+		count_in_tally(a, &a->node[node].reads, op, end, succeeded);
+	if (op->effect & EFFECT_WRITE)
+		count_in_tally(a, &a->node[node].writes, op, end, succeeded);
+}
+
+/* A node that did not reply has failed, even if the client then succeeded at another one. */
+static void count_at_nodes(struct account *a, const struct operation *op, struct moment end, bool succeeded)
+{
+	bool is_counted = false;
+
+	for (size_t i = 0; a->contacts.count && op->node == a->nodes && i < a->nodes; i++) {
+		const bool replied = account_had_contact(a, op->adapter, i, true, op->start.earliest_ns, end.latest_ns);
+
+		if (!replied && !account_had_contact(a, op->adapter, i, false, op->start.earliest_ns, end.latest_ns))
+			continue;
+		count_at_node(a, i, op, end, succeeded && replied);
+		is_counted |= replied || !succeeded;
+	}
+	if (!is_counted)
+		count_at_node(a, a->nodes == 1 ? 0 : op->node, op, end, succeeded);
+}
+
+/* A missing key, a mismatch and a lock that has another owner are results that the node has read. */
+static bool is_negative_result(const struct reader *r)
+{
+	uint64_t code;
+
+	if (!wire_is(&r->field[TYPE], "fail"))
+		return false;
+	if (!wire_u64(&r->field[CODE], &code))
+		return wire_is(&r->field[F], "acquire");
+	return code == WIRE_NO_KEY || code == WIRE_PRECONDITION;
+}
+
+/* --- Lines --- */
+
+static void invoke(const struct reader *r, struct operation *op, struct moment at)
+{
+	const struct wire_value *field = r->field;
+
+	*op = (struct operation){
+		.is_pending = true, .effect = effect_of(text_of(&field[F]), field[VALUE].kind ? field[VALUE].json : wire_text_of("")),
+		.node = find_node(r, r->account->nodes), .start = at,
+		.request = elements_invoke(&r->account->elements, &field[F], &field[KEY], &field[VALUE]),
+	};
+	op->may_change = op->effect & EFFECT_WRITE || op->request.kind == ELEMENT_DEQUEUE;
+	if (wire_u64(&field[ADAPTER], &op->adapter))
+		op->adapter++;
+}
+
+static void complete(const struct reader *r, struct operation *op, struct moment at)
+{
+	struct account *a = r->account;
+	const bool is_ok = wire_is(&r->field[TYPE], "ok"), is_negative = is_negative_result(r);
+
+	op->is_pending = false;
+	op->node = find_node(r, op->node);
+	if (is_negative)
+		op->effect = EFFECT_READ;
+	count_at_nodes(a, op, at, is_ok || is_negative);
+	a->changing += op->may_change && !wire_is(&r->field[TYPE], "fail");
+	a->coverage->counts.unknown += op->may_change && wire_is(&r->field[TYPE], "info");
+	if (!is_ok)
+		return;
+	a->coverage->counts.succeeded[phase_of(a, at)]++;
+	a->write_before_fault |= at.changes < a->changes_to_last_start && op->effect & EFFECT_WRITE;
+	elements_succeed(&a->elements, &op->request, &r->field[VALUE], &r->field[OLDEST]);
+}
+
+static struct operation *operation_of_process(struct reader *r)
+{
+	const struct wire_value *process = &r->field[PROCESS];
+	const uint32_t known = r->processes.count, number = must_number(&r->processes, &r->memory, hash_of_value(process));
+
+	MUST_RESERVE(r->operation, r->room, r->processes.count);
+	if (number == known)
+		r->operation[number].is_pending = false;
+	return &r->operation[number];
+}
+
+static void read_line(struct reader *r, struct wire_text line)
+{
+	struct account *a = r->account;
+	struct coverage_counts *counts = &a->coverage->counts;
+	struct json_scan error;
+	struct operation *op;
+	struct moment at;
+	bool is_invocation;
+
+	if (*line.p != '{' || !wire_alone(line.p, line.len, &error).kind)
+		return;
+	wire_body(WIRE_NAMES("type", "f", "key", "value", "code", "time", "process", "node", "adapter", "oldest"), line, r->field);
+	/* The expiry of a lease is not an operation of a client. */
+	if (r->field[TYPE].kind != WIRE_STRING || wire_is(&r->field[F], "expire") || wire_is(&r->field[PROCESS], "nemesis"))
+		return;
+	counts->histories = 1;
+	is_invocation = wire_is(&r->field[TYPE], "invoke");
+	if (wire_is(&r->field[F], "admin")) {
+		counts->actions += is_invocation;
+		counts->actions_succeeded += wire_is(&r->field[TYPE], "ok");
+		if (!is_invocation && !wire_is(&r->field[TYPE], "fail"))
+			elements_excuse(&a->elements);
+		return;
+	}
+	at = date(r);
+	if (a->options->virtual_time.hosts)
+		recovery_add(&a->recovery, line, follows_faults(a, at));
+	op = operation_of_process(r);
+	/* A history may consist of completions only. */
+	if (is_invocation || !op->is_pending)
+		invoke(r, op, is_invocation ? at : (struct moment){ at.changes, 0, at.latest_ns });
+	if (!is_invocation)
+		complete(r, op, at);
+}
+
+void account_read(struct account *a, const char *path, int64_t origin_ns, uint64_t end_ns)
+{
+	struct reader r = { .account = a, .origin_ns = origin_ns, .end_ns = end_ns };
+	struct stat st;
+	FILE *history;
+	char *text = NULL;
+	size_t room = 0;
+
+	/* Opening a FIFO would block. */
+	if (stat(path, &st) || !S_ISREG(st.st_mode) || !(history = fopen(path, "re")))
+		return;
+	for (ssize_t len; (len = getline(&text, &room, history)) > 0; r.offset += (uint64_t)len)
+		read_line(&r, (struct wire_text){ text, strcspn(text, "\r\n") });
+	for (const struct operation *op = r.operation; op < r.operation + r.processes.count; op++) {
+		a->changing += op->is_pending && op->may_change;
+		a->coverage->counts.unknown += op->is_pending && op->may_change;
+	}
+	memory_release(&r.memory);
+	free(r.operation);
+	free(text);
+	fclose(history);
+}

@@ -1,0 +1,63 @@
+/* Private to cmd/netfault/account: the state of an account. */
+#ifndef NETFAULT_ACCOUNT_INSIDE_H
+#define NETFAULT_ACCOUNT_INSIDE_H
+
+#include "cmd/netfault/account/account.h"
+#include "cmd/netfault/account/effect.h"
+#include "cmd/netfault/account/elements.h"
+#include "cmd/netfault/account/recovery.h"
+
+/* The reads or the writes of one node. */
+struct tally {
+	uint64_t attempts, successes;
+	bool succeeded_before;          /* the first fault */
+	bool succeeded_after;           /* the end of the last fault */
+	uint64_t succeeded_ns;          /* the last success */
+	/* The failures that started after that success and after the last fault: */
+	uint64_t failures, failing_from_ns, failing_until_ns;
+};
+
+struct account_node {
+	const char *name;
+	bool must_serve;
+	struct tally reads, writes;
+};
+
+struct change {
+	uint64_t at_ns, history_bytes;
+	bool in_force;                  /* some fault is in force from then on */
+};
+
+struct times { uint64_t *ns; size_t count, room; };
+
+struct account {
+	const struct net_options *options;
+	struct coverage *coverage;
+	struct memory memory;
+
+	struct change *change;
+	size_t changes, change_room;
+	size_t changes_to_last_start;   /* the number of changes up to and including the last fault's start */
+
+	struct numbering contacts;      /* by adapter, node and direction */
+	struct times *contact;
+	size_t contact_room;
+
+	struct account_node *node;      /* followed by one for the operations that count for no node */
+	size_t nodes;
+	uint64_t changing;              /* operations that have changed something or may have */
+	bool write_before_fault;        /* some fault started after a write was acknowledged */
+	struct elements elements;
+	struct recovery recovery;
+
+	struct buf gaps;                /* those that do not occur by chance; each is followed by a NUL */
+};
+
+/* Returns the number of changes up to this time. */
+size_t account_changes_until(const struct account *, uint64_t at_ns);
+/* True if such a packet has arrived within these times, of this adapter or of a process that is not an adapter. */
+bool account_had_contact(const struct account *, uint64_t adapter, size_t node, bool is_reply, uint64_t from_ns, uint64_t until_ns);
+/* Completes the counts, and adds the gaps. */
+void account_find_gaps(struct account *);
+
+#endif
