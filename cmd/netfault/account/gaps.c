@@ -9,8 +9,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { STALL_FAILURES = 3, DOUBT_FAILURES = 10, NAMES_MAX = 5, TEXT_BYTES = 1024 };
-static const uint64_t STALL_NS = 3000000000;
+enum { STALL_FAILURES = 3, DOUBT_FAILURES = 10, DOUBT_READS = 20, NAMES_MAX = 5, TEXT_BYTES = 1024 };
+static const uint64_t STALL_NS = 2500000000;    /* kvload probes a node that refuses writes for 3 s */
 
 enum weight { CERTAIN, CHANCE };
 
@@ -36,7 +36,7 @@ static bool has_stalled(const struct tally *t)
 
 static bool works(const struct tally *t)
 {
-	return t->succeeded_after && t->failures < DOUBT_FAILURES && !has_stalled(t);
+	return t->successes_after && t->failures < DOUBT_FAILURES && !has_stalled(t);
 }
 
 static const char *when(const struct account *a)
@@ -66,6 +66,12 @@ static bool writes_stalled(const struct account_node *n)
 	return has_stalled(&n->writes) && !reads_stalled(n);
 }
 
+/* A client that retries at another node hides the refusals. */
+static bool only_reads(const struct account_node *n)
+{
+	return !n->writes.successes_after && n->reads.successes_after >= DOUBT_READS && !writes_stalled(n);
+}
+
 static bool is_unread(const struct account_node *n)
 {
 	return !n->reads.successes && !reads_stalled(n);
@@ -90,12 +96,15 @@ static size_t list(const struct account *a, node_test *test, struct buf *names)
 }
 
 /* A standby may refuse writes, but not in a system whose nodes all accepted them at the start. */
-static bool all_nodes_wrote(const struct account *a)
+static void check_writers(struct account *a, struct buf *names)
 {
 	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++)
 		if (n->must_serve && !n->writes.succeeded_before)
-			return false;
-	return true;
+			return;
+	if (list(a, writes_stalled, names))
+		add(a, CERTAIN, "writes did not recover at %s, although other nodes accept them: look for the cause in the logs", names->at);
+	if (list(a, only_reads, names))
+		add(a, CHANCE, "no write succeeded at %s %s, although reads did: %s", names->at, when(a), remedy(a));
 }
 
 static void check_writes(struct account *a, struct buf *names)
@@ -105,14 +114,14 @@ static void check_writes(struct account *a, struct buf *names)
 
 	for (const struct account_node *n = a->node; n <= a->node + a->nodes; n++) {
 		attempts += n->writes.attempts;
-		a->coverage->counts.writes_recovered |= works(&n->writes);
 		if (has_stalled(&n->writes))
 			stalled = &n->writes;
 	}
+	/* Beside a node that has stalled, one whose last writes have failed too is no sign of a recovery. */
+	for (const struct account_node *n = a->node; n <= a->node + a->nodes; n++)
+		a->coverage->counts.writes_recovered |= works(&n->writes) && !(stalled && n->writes.failures);
 	if (a->coverage->counts.writes_recovered) {
-		if (all_nodes_wrote(a) && list(a, writes_stalled, names))
-			add(a, CERTAIN, "writes did not recover at %s, although other nodes accept them: look for the cause in the logs",
-			    names->at);
+		check_writers(a, names);
 	} else if (stalled) {
 		add(a, CERTAIN, "writes did not recover: all failed or timed out in the last %.1f s: look for the cause in the logs",
 		    (double)(stalled->failing_until_ns - stalled->failing_from_ns) / 1e9);

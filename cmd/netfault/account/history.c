@@ -83,7 +83,7 @@ static void count_in_tally(const struct account *a, struct tally *t, const struc
 	if (succeeded) {
 		t->successes++;
 		t->succeeded_before |= !end.changes;
-		t->succeeded_after |= follows_faults(a, end);
+		t->successes_after += follows_faults(a, end);
 		t->succeeded_ns = end.earliest_ns;
 		t->failures = 0;
 	} else if (follows_faults(a, op->start) && op->start.latest_ns >= t->succeeded_ns) {

@@ -11,7 +11,7 @@
 struct tally {
 	uint64_t attempts, successes;
 	bool succeeded_before;          /* the first fault */
-	bool succeeded_after;           /* the end of the last fault */
+	uint64_t successes_after;       /* the end of the last fault */
 	uint64_t succeeded_ns;          /* the last success */
 	/* The failures that started after that success and after the last fault: */
 	uint64_t failures, failing_from_ns, failing_until_ns;

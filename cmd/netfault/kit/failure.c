@@ -74,19 +74,19 @@ void failure_warn(enum failure_source source, const char *subject, const char *f
 		recorded = f;
 }
 
-void failure_warn_row(const char *text)
+void failure_add_warning_row(const char *text)
 {
 	const size_t len = strlen(recorded.rows);
 
-	if (strstr(recorded.rows, text))
-		return;
-	failure_warn(FAILURE_WARNING, "", "%s", text);
 	snprintf(recorded.rows + len, sizeof(recorded.rows) - len, FAILURE_ROW "%s\n", "warning", text);
 }
 
 void failure_warn_untested(const char *text)
 {
-	failure_warn_row(text);
+	if (strstr(recorded.rows, text))
+		return;
+	failure_warn(FAILURE_WARNING, "", "%s", text);
+	failure_add_warning_row(text);
 	coverage_add_chance_gap(&recorded.coverage, text);
 }
 

@@ -68,9 +68,9 @@ uint64_t failure_now(void);
 __attribute__((format(printf, 3, 4)))
 void failure_warn(enum failure_source, const char *subject, const char *fmt, ...);
 
-/* Prints a warning once, and adds its row.  A search repeats that row if the run passes. */
-void failure_warn_row(const char *text);
-/* The same for something that was requested but not tested, which is also a chance gap (coverage.h). */
+/* A search repeats such a row if the run passes. */
+void failure_add_warning_row(const char *text);
+/* Warns once of something that was requested but not tested.  Adds its row, and a chance gap (coverage.h). */
 void failure_warn_untested(const char *text);
 
 /* How well a quoted line explains why its process has ended. */

@@ -199,8 +199,12 @@ enum exit_status judge_coverage(const struct net_options *o, enum exit_status st
 		warn("%.*s", (int)line.len, line.at);
 	snprintf(f->measurements, sizeof(f->measurements), FAILURE_ROW "%.*s\n", "coverage", (int)line.len, line.at);
 	buf_putc(&warnings, '\0');
-	for (char *rest = warnings.at; *rest;)
-		failure_warn_row(strsep(&rest, "\n"));
+	for (char *rest = warnings.at; *rest;) {
+		const char *gap = strsep(&rest, "\n");
+
+		warn("warning: %s", gap);
+		failure_add_warning_row(gap);
+	}
 	buf_release(&warnings);
 	buf_release(&line);
 	return status;
