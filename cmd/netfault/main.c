@@ -38,7 +38,7 @@ enum option {
 	OPT_CUT_AT, OPT_PLAN, OPT_CHECK_PLAN, OPT_NEMESIS, OPT_EVERY, OPT_CHAIN, OPT_HEAL_AFTER, OPT_CALM, OPT_SEED, OPT_TRACE, OPT_REPLAY,
 	OPT_LOCKSTEP, OPT_TWICE, OPT_VIRTUAL, OPT_HOSTS, OPT_LOOK, OPT_CLIENT, OPT_SCRATCH, OPT_LOSE_UNSYNCED,
 	OPT_DISK, OPT_START, OPT_READY,
-	OPT_REQUESTS, OPT_JUDGE, OPT_KEEP, OPT_SEEDS, OPT_JOBS, OPT_DRAW, OPT_SHRINK, OPT_STOP, OPT_KEEP_GOING, OPT_STRICT,
+	OPT_REQUESTS, OPT_JUDGE, OPT_KEEP, OPT_SEEDS, OPT_JOBS, OPT_DRAW, OPT_SHRINK, OPT_STOP, OPT_KEEP_GOING, OPT_STRICT, OPT_BUDGET,
 	OPT_TCP, OPT_PROXIES, OPT_MAELSTROM, OPT_SERVICE, OPT_WORKLOAD,
 };
 
@@ -129,6 +129,7 @@ static const struct opt options[] = {
 	{ OPT_SEEDS, "seeds", "RANGE", .help = "run seeds such as 1-1000 or 7,12-40 until one fails", OPT_LIST,
 	  .heading = "Seed search" },
 	{ OPT_KEEP_GOING, "keep-going", NULL, .help = "run all seeds, and report one failure of each cause" },
+	{ OPT_BUDGET, "budget", "T", .help = "end the search after T of real time, and report what it has found" },
 	{ OPT_JOBS, "jobs", "N", .help = "run N seeds in parallel (default: one per processor)" },
 	{ OPT_DRAW, "draw", "COMMAND", .help = "add the options that COMMAND prints for each seed" },
 	{ OPT_SHRINK, "shrink", "T", .help = "shrink a failing run for up to T (default 1m)" },
@@ -149,7 +150,7 @@ static const struct opt_guess guesses[] = {
 	{ "--bin --exec --command --cmd", "put the node's command last, as in: netfault -n 3 -- raft-node" },
 	{ "--data --data-dir --volatile --id", "put -- before the node's command, and the node's options after it, as in: "
 	  "netfault -n 3 -- raft-node --data {id}" },
-	{ "--time-limit --duration --time --timeout", "end the run with --until T" },
+	{ "--time-limit --duration --time --timeout", "end the run with --until T, or a search with --budget T" },
 	{ "--latency --jitter", "delay messages with --delay 20ms or --delay normal:20ms,5ms" },
 	{ "--drop --packet-loss", "drop messages with --loss 5%" },
 	{ "--partition --crash --kill --pause --faults", "inject random faults with --nemesis LIST, or one with 'kv net'" },
@@ -164,7 +165,7 @@ static const struct opt_guess guesses[] = {
 };
 
 static const struct opt_abbreviation abbreviations[] = {
-	{ "dr", "drain" }, { "dra", "drain" }, { "m", "members" }, { "se", "seed" }, { "st", "stop" }, { 0 },
+	{ "b", "background" }, { "dr", "drain" }, { "dra", "drain" }, { "m", "members" }, { "se", "seed" }, { "st", "stop" }, { 0 },
 };
 
 static const struct opt_tool tool = {
@@ -304,6 +305,7 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case OPT_WORKLOAD: maelstrom_read(&setup->workload, o); break;
 	case OPT_SEEDS: set_seeds(s, o); break;
 	case OPT_KEEP_GOING: s->seeds.keeps_going = true; break;
+	case OPT_BUDGET: s->seeds.budget_ns = duration_option(o, 1, 365 * DAY_NS); break;
 	case OPT_JOBS: s->seeds.jobs = (unsigned)opt_number(o, 1, SEEDS_JOBS_MAX); break;
 	case OPT_DRAW: s->seeds.draw = opt_last(o, s->seeds.draw); break;
 	case OPT_SHRINK: s->seeds.shrink_ns = duration_option(o, 0, DAY_NS); break;

@@ -44,13 +44,13 @@ static const struct use { const char *options; unsigned modes, ignored; } uses[]
 	{ "keep strict", .modes = REAL_WORKLOAD | VIRTUAL_TIME },
 	{ "lockstep virtual hosts look-cost twice client requests scratch lose-unsynced stop judge fault-chain",
 	  .modes = VIRTUAL_TIME },
-	{ "start ready disk seeds jobs draw shrink keep-going", .modes = VIRTUAL_TIME },
+	{ "start ready disk seeds jobs draw shrink budget keep-going", .modes = VIRTUAL_TIME },
 };
 
 /* Options that only modify another option. The error names the first of `needed`. */
 static const struct { const char *options, *needed; } needs[] = {
 	{ "look-cost start", "virtual hosts" }, { "every fault-chain", "nemesis" }, { "requests", "client" },
-	{ "jobs draw shrink keep-going", "seeds" }, { "stop", "until" }, { "disk", "lose-unsynced" }, { "ready", "hosts" },
+	{ "jobs draw shrink budget keep-going", "seeds" }, { "stop", "until" }, { "disk", "lose-unsynced" }, { "ready", "hosts" },
 	{ "await-rights", "rights" }, { "tunnels certificate-key certificate-name hosts-authority clients-authority", "certificate" },
 };
 

@@ -52,12 +52,63 @@ netfault: to continue, run the same command with --seeds 2,5,8-100"
 	assert_equal "$(tail -n 1 err)" "netfault: to continue, run the same command with --seeds 2-5,$(seq -s , 100 162)"
 }
 
-@test "a search that is interrupted while it shrinks names the failing seed" {
+@test "a search that is interrupted while it shrinks writes its report" {
+	for group in '' -; do
+		rm -rf found
+		search "3) [ \$(wc -l <judged) != 4 ] || $hang; exit 1;;" --seeds 1-9 --jobs 1 --keep found
+		interrupt INT 4 "$group"
+		assert_equal "$(head -n 1 err)" 'netfault: interrupted by SIGINT: 2 of 9 seeds passed: 1-2'
+		assert_regex "$(cat out)" $'^seed 3 fails: [^\n]*\n  not shrunk: a signal has stopped the search\n'
+		grep -q 'seed 3 fails' found/index.html
+	done
+}
+
+@test "an interrupted search reports each cause, and a failure after an unfinished seed" {
+	for shrink in 0s 1m; do
+		rm -rf found
+		search "1) $hang;; 2) exit 1;; 3) exit 3;; 5) $hang;;" --seeds 1-9 --jobs 2 --keep-going --keep found --shrink $shrink
+		interrupt TERM 5
+		assert_equal "$(head -n 1 out)" '2 of 3 seeds fail, with 2 causes:'
+		grep -qx 'netfault: to continue, run the same command with --seeds 1,5-9' err
+		grep -q 'status 1' found/seed-2/index.html
+		grep -q 'status 3' found/seed-3/index.html
+	done
+}
+
+@test "a report does not wait for ever for a run that hangs when it is repeated" {
 	search "3) mkdir once || $hang; exit 1;;" --seeds 1-9 --jobs 1
 	interrupt TERM 4
-	assert_equal "$(cat err)" "netfault: interrupted by SIGTERM: 2 of 9 seeds passed: 1-2
-netfault: seed 3 fails, but its report was not written
-netfault: to continue, run the same command with --seeds 3-9"
+	grep -q 'the report is incomplete: the failing run did not finish again in time' err
+	assert_regex "$(cat out)" '^seed 3 fails: '
+}
+
+@test "a second signal ends a search without its report" {
+	search "3) mkdir once && sleep 1 || $hang; exit 1;;" --seeds 1-9 --jobs 1 # sleep: lengthens the wait for the report
+	eventually have 4 judged
+	kill "$pid"
+	eventually have 5 judged
+	sleep 0.6 # sleep: a quicker signal counts as a copy of the first
+	interrupt TERM 5
+	assert_equal "$(tail -n 1 err)" 'netfault: seed 3 fails, but its report was not written'
+}
+
+@test "the end of --budget gives the verdict of the finished seeds, and names the others" {
+	search "4) $hang;;" --seeds 1-9 --jobs 1 --budget 5s
+	reap "$pid"
+	assert_equal "$status" 0
+	assert_regex "$(cat out)" '^[1-3] seeds?, none fails; [6-8] did not run within --budget$'
+	assert_regex "$(cat err)" 'the end of --budget: .*--seeds [2-4]-9$'
+	search "2) exit 1;; 4) $hang;;" --seeds 2-9 --jobs 1 --budget 5s --keep-going --keep found
+	reap "$pid"
+	assert_equal "$status" 1
+	grep -q 'not shrunk: the budget has ended' found/seed-2/index.html
+}
+
+@test "a search in which no seed finishes within --budget does not pass" {
+	search "1) $hang;;" --seeds 1-9 --jobs 1 --budget 100ms
+	reap "$pid"
+	assert_equal "$status" 4
+	assert_equal "$(cat out)" ''
 }
 
 @test "a shrinking that runs out of time is incomplete, in the text and on the page" {

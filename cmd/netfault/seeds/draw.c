@@ -182,7 +182,7 @@ struct recipe recipe_for_seed(const struct seeds_options *o, uint64_t seed)
 	for (const struct net_word *w = o->net->word; w->name; w++)
 		recipe_add(&r, w->name, w->argument);
 	/* These options apply to the search as a whole, or each seed chooses their values. */
-	recipe_remove(&r, "seeds jobs draw shrink keep-going keep stop nemesis every");
+	recipe_remove(&r, "seeds jobs draw shrink budget keep-going keep stop nemesis every");
 	/* Runs must not see each other's files. */
 	if (recipe_find(&r, "workload"))
 		recipe_add(&r, "keep", "/dev/null");

@@ -56,6 +56,7 @@ void recipe_print(struct buf *, const struct recipe *, const char *plan);
 struct verdict {
 	int status;                     /* exit status, or 128 + signal */
 	struct buf log;                 /* the end of its stderr, followed by a NUL */
+	uint64_t spent_ns;              /* real time */
 	struct failure failure;         /* log_bytes is a position in `log` */
 };
 
@@ -85,8 +86,13 @@ struct pool {
 	struct buf broken;              /* the obstacle of a broken run that has ended the shrinking; or empty */
 	bool shows;                     /* there is a progress line on stderr */
 	uint64_t started_ns, seed;      /* for that line: when the search or the shrinking started; the failing seed */
-	/* Called when a stop signal has cancelled the runs, before the signal ends this process. */
-	void (*on_stop)(void *context, int sig, struct progress *);
+	/* The first stop signal or the end of the budget halts the pool.  It then cancels its runs, and starts only repeats. */
+	uint64_t budget_end_ns;         /* monotonic; FAULT_NEVER: none */
+	uint64_t halted_ns;             /* 0: not halted */
+	int signal;                     /* the first stop signal, or 0 */
+	/* Called after a halt has cancelled the runs; and at a second signal, before that ends this process. */
+	void (*on_halt)(void *context, struct progress *);
+	void (*on_abort)(void *context);
 	void *context;
 };
 
@@ -107,6 +113,13 @@ typedef bool pool_is(void *what, uint64_t i, const struct verdict *);
  * not depend on the number of jobs.  The verdict, zeroed or NULL, gets that of the match.  The caller releases its log.
  */
 uint64_t pool_first(struct pool *, uint64_t count, pool_make *, pool_is *, void *what, struct verdict *);
+/*
+ * Repeats the run that has given this verdict, and replaces the verdict.  A halted pool waits only a little longer than that run
+ * took, and then returns false.
+ */
+bool pool_repeat(struct pool *, const struct recipe *, struct verdict *);
+/* If a stop signal has come, ends this process with it. */
+void pool_raise(struct pool *);
 
 /* --- draw.c --- */
 
@@ -189,8 +202,8 @@ void stage_close(void);
 
 /* --- interrupt.c --- */
 
-/* Prints the seeds that are `done`, such as "passed", and those that remain.  The `failed` seeds lack their reports. */
-void interrupt_print(const struct seeds_range *, int sig, struct progress *, const char *done, const struct seeds_range *failed);
+/* Prints the seeds that are `done`, such as "passed", and those that remain.  Without a signal, the budget has ended. */
+void interrupt_print(const struct seeds_range *, int sig, struct progress *, const char *done);
 
 /* --- commands.c --- */
 

@@ -1,10 +1,10 @@
-/* interrupt: reports the progress of a search that a signal has stopped, and how to continue it. */
+/* interrupt: reports the progress of a search that a signal or its budget has stopped, and how to continue it. */
 #include "cmd/netfault/seeds/inside.h"
 
-void interrupt_print(const struct seeds_range *range, int sig, struct progress *p, const char *done, const struct seeds_range *failed)
+void interrupt_print(const struct seeds_range *range, int sig, struct progress *p, const char *done)
 {
 	const size_t gaps_max = SEEDS_PARTS_MAX - range->parts;
-	const char *name = sig == SIGINT ? "SIGINT" : sig == SIGHUP ? "SIGHUP" : "SIGTERM";
+	const char *name = !sig ? "the end of --budget" : sig == SIGINT ? "SIGINT" : sig == SIGHUP ? "SIGHUP" : "SIGTERM";
 	struct buf passed = { 0 }, remaining = { 0 };
 	uint64_t from = 0;
 
@@ -22,8 +22,6 @@ void interrupt_print(const struct seeds_range *range, int sig, struct progress *
 	warn("interrupted by %s: %ju of %ju seed%s %s%s%.*s", name, (uintmax_t)(p->next - p->count),
 	     (uintmax_t)range->count, range->count == 1 ? "" : "s", done, passed.len ? ": " : "", (int)passed.len,
 	     passed.len ? passed.at : "");
-	for (uint64_t i = 0; i < failed->count; i++)
-		warn("seed %ju fails, but its report was not written", (uintmax_t)seeds_range_at(failed, i));
 	if (*remaining.at)
 		warn("to continue, run the same command with --seeds %s", remaining.at);
 	buf_release(&passed);

@@ -22,9 +22,12 @@
 
 enum { SHOW_MS = 250, PATH_BYTES = 64, LOG_BYTES_MAX = 1 << 20 };
 
+static const uint64_t ECHO_NS = 500000000;      /* timeout(1) signals both its child and the child's group */
+static const uint64_t REPEAT_GRACE_NS = 5000000000;
+
 struct job {
 	pid_t pid;                      /* 0: none */
-	uint64_t number;
+	uint64_t number, started_ns;
 	int log, plan, failure;
 };
 
@@ -35,7 +38,9 @@ void pool_open(struct pool *p, unsigned jobs)
 	cpu_set_t cpus;
 
 	setenv(SPIN_ENV, memfd_path(spin_open()), 1);
-	*p = (struct pool){ .jobs = jobs, .input = -1, .shows = isatty(STDERR_FILENO), .started_ns = monotonic_ns() };
+	*p = (struct pool){
+		.jobs = jobs, .input = -1, .shows = isatty(STDERR_FILENO), .started_ns = monotonic_ns(), .budget_end_ns = FAULT_NEVER,
+	};
 	if (!jobs)
 		p->jobs = sched_getaffinity(0, sizeof(cpus), &cpus) ? 1 :
 			  (unsigned)least((uint64_t)CPU_COUNT(&cpus), SEEDS_JOBS_MAX);
@@ -124,7 +129,9 @@ static char **split_words(const struct buf *words)
 /* Takes the recipe. */
 static struct job start(const struct pool *p, size_t slot, uint64_t number, struct recipe r)
 {
-	struct job j = { .number = number, .log = must_memfd(), .plan = must_memfd(), .failure = must_memfd() };
+	struct job j = {
+		.number = number, .started_ns = monotonic_ns(), .log = must_memfd(), .plan = must_memfd(), .failure = must_memfd(),
+	};
 	char variable[sizeof(FAILURE_ENV "=") + PATH_BYTES], **argv;
 	struct spawn s = {
 		.program = "/proc/self/exe", .function = pin, .with = &slot, .more = (char *[]){ variable, NULL },
@@ -179,6 +186,7 @@ static void reap(const struct job *j, struct verdict *v)
 	const int status = spawn_wait(j->pid);
 
 	v->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	v->spent_ns = monotonic_ns() - j->started_ns;
 	/* The record may be missing, or cut short by `ulimit -f`. */
 	v->failure = (struct failure){ .source = FAILURE_NONE };
 	(void)!read(j->failure, &v->failure, sizeof(v->failure));
@@ -208,26 +216,49 @@ static void cancel_from(const struct pool *p, struct job *job, uint64_t number)
 		}
 }
 
-/* Waits up to `ms` for a run to exit.  A stop signal cancels all runs and ends this process. */
-static void wait_for_signal(struct pool *p, struct job *job, uint64_t next, long ms)
+void pool_raise(struct pool *p)
 {
-	const int sig = sigtimedwait(&p->signals, NULL, &(struct timespec){ .tv_nsec = ms * 1000000 });
-	struct progress progress;
-
-	spin_print();
-	if (sig <= 0 || sig == SIGCHLD)
+	if (!p->signal)
 		return;
-	progress = (struct progress){ .next = next };
+	fflush(stdout);
+	signal(p->signal, SIG_DFL);
+	raise(p->signal);
+	sigprocmask(SIG_UNBLOCK, &p->signals, NULL);
+}
+
+static void halt(struct pool *p, struct job *job, uint64_t next)
+{
+	struct progress progress = { .next = next };
+
 	for (size_t i = 0; i < p->jobs; i++)
 		if (job[i].pid)
 			progress.running[progress.count++] = job[i].number;
 	qsort(progress.running, progress.count, sizeof(*progress.running), sort_compare_u64);
 	cancel_from(p, job, 0);
 	pool_hide(p);
-	p->on_stop(p->context, sig, &progress);
-	signal(sig, SIG_DFL);
-	raise(sig);
-	sigprocmask(SIG_UNBLOCK, &p->signals, NULL);
+	if (!p->halted_ns)
+		p->on_halt(p->context, &progress);
+	p->halted_ns = monotonic_ns();
+}
+
+/* Waits up to `ms` for a run to exit.  Returns false if a stop signal or the end of the budget has cancelled all runs. */
+static bool wait_for_signal(struct pool *p, struct job *job, uint64_t next, long ms)
+{
+	const int sig = sigtimedwait(&p->signals, NULL, &(struct timespec){ .tv_nsec = ms * 1000000 });
+	const bool stops = sig > 0 && sig != SIGCHLD;
+	const bool aborts = stops && p->signal && monotonic_ns() > p->halted_ns + ECHO_NS;
+
+	spin_print();
+	if (!stops && (p->halted_ns || monotonic_ns() < p->budget_end_ns))
+		return true;
+	if (stops && !p->signal)
+		p->signal = sig;
+	halt(p, job, next);
+	if (aborts) {
+		p->on_abort(p->context);
+		pool_raise(p);
+	}
+	return false;
 }
 
 /* A broken run does not show whether the failure has remained, so the deadline of the shrinking moves to now. */
@@ -238,12 +269,13 @@ static void stop_shrinking(struct pool *p, const struct verdict *v)
 	p->until_ns = monotonic_ns();
 }
 
-uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is, void *what, struct verdict *first)
+static uint64_t find_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is, void *what, struct verdict *first)
 {
 	struct job *job = must_calloc(p->jobs, sizeof(*job));
 	struct verdict v = { .status = 0 };
 	uint64_t next = 0, found = count;
 	bool reaped = false;            /* the check for a stop signal may have consumed the SIGCHLD of another run */
+	bool continues = true;
 
 	do {
 		bool runs = false;
@@ -258,13 +290,14 @@ uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is
 		if (!runs)
 			break;
 		if (!reaped)
-			wait_for_signal(p, job, least(next, found), SHOW_MS);
+			continues = wait_for_signal(p, job, least(next, found), SHOW_MS);
 		reaped = false;
 		for (struct job *j = job; j < job + p->jobs; j++) {
 			if (!has_exited(j))
 				continue;
 			/* A signal to the process group also ends the runs, and that is not their verdict. */
-			wait_for_signal(p, job, least(next, found), 0);
+			if (!(continues = wait_for_signal(p, job, least(next, found), 0)))
+				break;
 			reap(j, &v);
 			reaped = true;
 			p->runs++;
@@ -280,9 +313,36 @@ uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is
 		}
 		if (p->shows)
 			show(p, count);
-	} while (!p->until_ns || monotonic_ns() < p->until_ns);
+	} while (continues && (!p->until_ns || monotonic_ns() < p->until_ns));
 	cancel_from(p, job, 0);
 	buf_release(&v.log);
 	free(job);
 	return found;
+}
+
+uint64_t pool_first(struct pool *p, uint64_t count, pool_make *make, pool_is *is, void *what, struct verdict *first)
+{
+	return p->halted_ns ? count : find_first(p, count, make, is, what, first);
+}
+
+static struct recipe copy(void *recipe, uint64_t i)
+{
+	(void)i;
+	return recipe_copy(recipe);
+}
+
+bool pool_repeat(struct pool *p, const struct recipe *r, struct verdict *v)
+{
+	struct recipe own = *r;
+	uint64_t halted_ns;
+	bool finished;
+
+	/* A halt cancels this run too, so it starts again. */
+	do {
+		halted_ns = p->halted_ns;
+		p->until_ns = halted_ns ? monotonic_ns() + 3 * v->spent_ns + REPEAT_GRACE_NS : 0;
+		finished = !find_first(p, 1, copy, NULL, &own, v);
+	} while (!finished && p->halted_ns != halted_ns);
+	p->until_ns = 0;
+	return finished;
 }

@@ -41,12 +41,6 @@ static char *make_directory(const struct net_options *o, const struct recipe *r)
 	return made ? made : must_strdup(name);
 }
 
-static struct recipe make(void *what, uint64_t i)
-{
-	(void)i;
-	return recipe_copy(what);
-}
-
 /* --- Parts of the report --- */
 
 static void put_size(struct buf *b, struct run_size s)
@@ -167,6 +161,7 @@ static bool repeat(struct pool *p, const struct recipe *original, const char *di
 {
 	struct recipe r = recipe_copy(original);
 	struct buf why = { 0 };
+	bool finished;
 
 	/* With the plan in its file, the run's own trace names that file. */
 	if (plan) {
@@ -174,11 +169,14 @@ static bool repeat(struct pool *p, const struct recipe *original, const char *di
 		r.plan.len = 0;
 	}
 	recipe_add(&r, "keep", directory);
-	(void)pool_first(p, 1, make, NULL, &r, v);
+	finished = pool_repeat(p, &r, v);
 	recipe_release(&r);
-	if (v->status <= EXIT_NO)
+	if (finished && v->status <= EXIT_NO)
 		return true;
-	verdict_obstacle(v, &why);
+	if (finished)
+		verdict_obstacle(v, &why);
+	else
+		buf_puts(&why, "the failing run did not finish again in time");
 	warn("the report is incomplete: %.*s", (int)why.len, why.at);
 	buf_release(&why);
 	return false;

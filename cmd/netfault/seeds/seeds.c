@@ -15,11 +15,13 @@ enum { REPORTS_MAX = 20 };
 
 struct search {
 	const struct seeds_options *options;
+	const struct pool *pool;
 	struct warnings warnings, chance_gaps;
 	struct summary summary;
 	struct causes causes;
 	uint64_t end;                   /* the run that has ended the search, or the number of seeds */
-	bool finished;                  /* all runs before `end` have a verdict */
+	bool finished;                  /* no more seeds will run */
+	uint64_t unfinished;            /* the seeds that a halt has left without a verdict */
 	size_t reported;                /* causes */
 };
 
@@ -80,42 +82,52 @@ static void print_tested(struct search *s)
 	buf_release(&rows);
 }
 
-static void on_stop(void *what, int sig, struct progress *progress)
+/* This comes before the reports, because a SIGKILL may follow a SIGTERM. */
+static void on_halt(void *what, struct progress *progress)
 {
 	struct search *s = what;
-	const struct seeds_range *range = &s->options->range;
 	const bool lists_causes = s->options->keeps_going && s->causes.count;
-	struct seeds_range unreported = { .count = 0 };
 
-	stage_close();
-	keep_close();
 	/* After the search, the pool's runs are those of the shrinking or of the report. */
 	if (s->finished)
 		*progress = (struct progress){ .next = s->end };
-	causes_settle(&s->causes, range->count);
-	if (!lists_causes || !s->finished)
+	else
+		s->unfinished = s->options->range.count - (progress->next - progress->count);
+	if (s->pool->signal && !lists_causes)
 		print_tested(s);
-	if (lists_causes && !s->finished)
-		causes_print(stderr, &s->causes, range, progress->next - progress->count);
-	for (size_t i = s->reported; i < least(s->causes.count, lists_causes ? REPORTS_MAX : 1); i++)
-		seeds_range_append(&unreported, seeds_range_at(range, s->causes.cause[i].first));
-	interrupt_print(range, sig, progress, lists_causes ? "ran" : "passed", &unreported);
+	if (s->pool->signal || !s->finished)
+		interrupt_print(&s->options->range, s->pool->signal, progress, lists_causes ? "ran" : "passed");
+	if (s->pool->signal && s->causes.count)
+		warn("writing the report of what has failed; another signal ends the search without it");
+}
+
+static void on_abort(void *what)
+{
+	struct search *s = what;
+
+	stage_close();
+	keep_close();
+	for (size_t i = s->reported; i < least(s->causes.count, s->options->keeps_going ? REPORTS_MAX : 1); i++)
+		warn("seed %ju fails, but its report was not written", (uintmax_t)seeds_range_at(&s->options->range, s->causes.cause[i].first));
 }
 
 /* The summary goes to stderr and comes first, because scripts match stdout or the last line. */
 static enum exit_status report_passes(struct search *s)
 {
 	const struct seeds_range *range = &s->options->range;
+	const uint64_t passed = range->count - s->unfinished;
 	struct buf rows = { 0 };
 	const bool fails = summarize(s, &rows) && s->options->net->options.trial.strict;
 
-	printf("%ju seed%s", (uintmax_t)range->count, range->count == 1 ? "" : "s");
+	printf("%ju seed%s", (uintmax_t)passed, passed == 1 ? "" : "s");
 	fputs(fails ? " ran, but --strict fails the search for its gaps" : ", none fails", stdout);
 	if (s->warnings.runs)
 		printf("; %ju passed with a warning, first seed %ju", (uintmax_t)s->warnings.runs,
 		       (uintmax_t)seeds_range_at(range, s->warnings.first));
 	else if (rows.len && !fails)
 		fputs("; the search has gaps", stdout);
+	if (s->unfinished)
+		printf("; %ju did not run within --budget", (uintmax_t)s->unfinished);
 	putchar('\n');
 	warnings_print(stdout, &s->warnings, range);
 	if (rows.len)
@@ -166,7 +178,7 @@ static enum exit_status report_all_causes(struct pool *p, struct search *s)
 
 	pool_hide(p);
 	print_tested(s);
-	causes_print(stdout, &s->causes, &s->options->range, s->end);
+	causes_print(stdout, &s->causes, &s->options->range, s->end - least(s->end, s->unfinished));
 	if (s->causes.count > REPORTS_MAX)
 		warn("only the first %d causes get a report: run another cause with its seed in --seeds", REPORTS_MAX);
 	for (; s->reported < least(s->causes.count, REPORTS_MAX); s->reported++) {
@@ -207,28 +219,37 @@ static enum exit_status conclude(struct pool *p, struct search *s, const struct 
 	pool_hide(p);
 	if (last->status > EXIT_NO)
 		return report_obstacle(seeds_range_at(&s->options->range, s->end), last);
-	return s->causes.count ? status : report_passes(s);
+	if (s->causes.count || p->signal)
+		return status;
+	if (s->unfinished < s->options->range.count)
+		return report_passes(s);
+	warn("no seed has finished within --budget, so nothing was tested");
+	return EXIT_SYSTEM;
 }
 
 enum exit_status seeds_run(const struct seeds_options *o)
 {
-	struct search search = { .options = o };
+	struct pool pool;
+	struct search search = { .options = o, .pool = &pool };
 	struct verdict last = { .status = 0 };
 	enum exit_status status;
-	struct pool pool;
 	int input;
 
 	/* The pool blocks the stop signals, so a read after it opens could not be interrupted. */
 	input = o->net->options.virtual_time.hosts ? -1 : read_input();
 	pool_open(&pool, o->jobs);
 	pool.input = input;
-	pool.on_stop = on_stop;
+	pool.on_halt = on_halt;
+	pool.on_abort = on_abort;
+	if (o->budget_ns)
+		pool.budget_end_ns = pool.started_ns + o->budget_ns;
 	pool.context = &search;
 	if (!o->shrink_ns)
 		stage_open();
 	search.end = pool_first(&pool, o->range.count, make_staged, ends_search, &search, &last);
 	status = conclude(&pool, &search, &last);
 	stage_close();
+	pool_raise(&pool);
 	if (pool.input >= 0)
 		close(pool.input);
 	buf_release(&last.log);

@@ -32,6 +32,7 @@ struct seeds_options {
 	const struct net_setup *net;    /* the options of the runs; each seed varies --nemesis and --every */
 	const char *draw;               /* a shell command that prints a seed's options, one per line; or NULL */
 	uint64_t shrink_ns;             /* the time limit for shrinking one failure */
+	uint64_t budget_ns;             /* the time limit for the seeds and all shrinking; 0: none */
 	bool keeps_going;               /* a failure does not end the search, and each cause gets a report */
 };
 

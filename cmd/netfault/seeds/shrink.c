@@ -409,7 +409,9 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 		original = *r;
 		*r = items_put(&s.items, &s.base);
 	}
-	if (shrinker_is_over(&s)) {
+	if (pool->halted_ns) {
+		shrunk.obstacle = pool->signal ? "a signal has stopped the search" : "the budget has ended; search this seed alone";
+	} else if (shrinker_is_over(&s)) {
 		shrunk.obstacle = pool->broken.len ? "a system error has stopped it"
 						   : "the time ran out; raise --shrink";
 	} else if (!shrunk.reduced) {

@@ -41,7 +41,7 @@ static bool refutes(void *what, uint64_t i, const struct verdict *v)
 
 bool shrinker_is_over(const struct shrinker *s)
 {
-	return monotonic_ns() >= s->pool->until_ns;
+	return s->pool->halted_ns || monotonic_ns() >= s->pool->until_ns;
 }
 
 bool shrinker_holds(struct shrinker *s, const struct recipe *fails, const struct recipe *passes)

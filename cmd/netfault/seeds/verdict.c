@@ -7,6 +7,7 @@ void verdict_copy(struct verdict *to, const struct verdict *from)
 {
 	buf_release(&to->log);
 	to->status = from->status;
+	to->spent_ns = from->spent_ns;
 	to->failure = from->failure;
 	buf_add(&to->log, from->log.at, from->log.len + 1);
 	to->log.len--;
