@@ -362,6 +362,8 @@ bool fault_net_calm(const struct fault_net *);
 void fault_net_in_force(const struct fault_net *, uint64_t now_ns, struct fault_out *);
 /* The same, after the options' faults, which are `permanent`.  With two nodes, not NULL: only that link's orders. */
 void fault_net_list(const struct fault_net *, uint64_t now_ns, const char *from, const char *to, struct fault_out *);
+/* Counts the faults of fault_net_in_force in constant time, as of the last order or advance.  `kinds` has bit 1 << KIND for each. */
+size_t fault_net_count(const struct fault_net *, unsigned kinds);
 
 #pragma GCC visibility pop
 #ifdef __cplusplus

@@ -13,14 +13,6 @@
 
 /* --- The list --- */
 
-struct fault_force *fault_force_find(const struct fault_net *net, uint64_t id)
-{
-	for (struct fault_force *f = net->forces.first; f; f = f->after)
-		if (f->order.id == id)
-			return f;
-	return NULL;
-}
-
 bool fault_full(const struct fault_net *net)
 {
 	return net->forces.count >= FAULT_ORDERS_MAX;
@@ -40,10 +32,10 @@ static void drop(struct fault_net *net, struct fault_force *f)
 		net->version++;
 		net->biting -= !fault_settings_none(&f->order.settings);
 	}
-	if (is_cut(&f->order)) {
-		net->cut_forces--;
-		net->stale_cut = true;
-	}
+	if (is_cut(&f->order) && !net->stale_cut)
+		fault_cut_count(net, &f->order, false);
+	net->in_force[f->order.kind] -= !f->order.permanent;
+	fault_lookup_remove(&net->lookup, f);
 	if (f->before)
 		f->before->after = f->after;
 	else
@@ -59,6 +51,7 @@ static void drop(struct fault_net *net, struct fault_force *f)
 
 void fault_forces_release(struct fault_net *net)
 {
+	net->stale_cut = true;
 	while (net->forces.first)
 		drop(net, net->forces.first);
 }
@@ -141,16 +134,15 @@ static void take_over(struct fault_net *net, struct fault_force *f)
 
 static bool is_taken(const struct fault_net *net, uint64_t id)
 {
-	return (id <= net->last_id || (id >= FAULT_OPTIONS_ID && id <= net->options_id)) && fault_force_find(net, id);
+	return (id <= net->last_id || (id >= FAULT_OPTIONS_ID && id <= net->options_id)) && fault_lookup_id(&net->lookup, id);
 }
 
 /* Returns the wanted id, as of a replay, if it is free.  Otherwise returns the next new id that is free. */
-static uint64_t choose_id(struct fault_net *net, uint64_t wanted)
+static uint64_t free_id(const struct fault_net *net, uint64_t wanted)
 {
 	if (!wanted || wanted >= FAULT_IDS || is_taken(net, wanted))
 		for (wanted = net->last_id + 1; is_taken(net, wanted);)
 			wanted++;
-	net->last_id = wanted > net->last_id ? wanted : net->last_id;
 	return wanted;
 }
 
@@ -167,7 +159,7 @@ struct fault_force *fault_force_new(struct fault_net *net, const struct fault_or
 	if (o->kind == FAULT_ORDER_LINK) {
 		if (!fault_pattern_read(&f->pattern, f->order.nodes))
 			assert(!"checked before");
-		f->pattern.open = net->options.open;
+		f->pattern.open = id == FAULT_OPTIONS_ID && o->permanent ? net->options.clients : net->options.open;
 		net->biting += !fault_settings_none(&o->settings);
 		net->version++;
 	}
@@ -180,6 +172,8 @@ struct fault_force *fault_force_new(struct fault_net *net, const struct fault_or
 		net->forces.first = f;
 	net->forces.last = f;
 	net->forces.count++;
+	net->in_force[o->kind] += !o->permanent;
+	fault_lookup_add(&net->lookup, f);
 	return f;
 }
 
@@ -187,23 +181,22 @@ struct fault_force *fault_force_new(struct fault_net *net, const struct fault_or
 static bool begin(struct fault_net *net, struct fault_order *o)
 {
 	struct fault_force *f;
+	uint64_t id = free_id(net, o->id);
 
 	if (!o->for_ns)
 		o->for_ns = net->options.heal_after_ns;
 	if (!MEMORY_RESERVE(&net->memory, net->heap.due, net->heap.room, net->heap.count + 1) ||
-	    !(f = fault_force_new(net, o, 0)))
+	    (is_cut(o) && !fault_cut_reserve(net)) || !(f = fault_force_new(net, o, id)))
 		return false;
-	f->order.id = o->id = choose_id(net, o->id);
+	o->id = id;
+	net->last_id = id > net->last_id ? id : net->last_id;
 	f->due.number = ++net->numbers;
 	f->due.at_ns = !o->for_ns || o->for_ns > FAULT_NEVER - o->at_ns ? FAULT_NEVER : o->at_ns + o->for_ns;
 	if (f->due.at_ns != FAULT_NEVER)
 		fault_heap_add(&net->heap, &f->due);
 	tell(net, o);
-	if (is_cut(o)) {
-		net->cut_forces++;
-		if (!net->stale_cut)
-			fault_cut_add(net, o);
-	}
+	if (is_cut(o))
+		fault_cut_count(net, o, true);
 	take_over(net, f);
 	return true;
 }
@@ -246,6 +239,7 @@ static bool remove_name(struct fault_force *f, const char *name, size_t len)
 
 void fault_force_forget(struct fault_net *net, const char *name)
 {
+	net->stale_cut = true;
 	for (struct fault_force *f = net->forces.first, *next; f; f = next) {
 		next = f->after;
 		if (remove_name(f, name, strlen(name)))
@@ -263,7 +257,7 @@ static bool of_network(const struct fault_order *o)
 
 static void heal(struct fault_net *net, const struct fault_order *o)
 {
-	struct fault_force *f = o->id ? fault_force_find(net, o->id) : NULL, *next;
+	struct fault_force *f = o->id ? fault_lookup_id(&net->lookup, o->id) : NULL, *next;
 
 	tell(net, o);
 	if (f && of_network(&f->order))

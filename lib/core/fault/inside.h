@@ -3,6 +3,7 @@
 #define FAULT_INSIDE_H
 
 #include "lib/core/fault/aimed.h"
+#include "lib/core/fault/lookup.h"
 #include "lib/core/kit/index.h"
 
 /* --- draw.c --- */
@@ -73,6 +74,7 @@ struct fault_force {
 	struct fault_order order;       /* nodes: of crash, pause and skew those that no newer one took over */
 	struct fault_pattern pattern;   /* LINK */
 	struct fault_force *before, *after;
+	struct fault_lookup_entry lookup;
 };
 
 /* In the order they began. */
@@ -98,6 +100,8 @@ struct fault_nemesis_state {
 	uint64_t stalls, stall_end_ns;  /* the long stalls of disks so far, and the end of the last */
 };
 
+enum { FAULT_CUT_DIGITS = 18 };  /* an isolation counts twice between two of its nodes */
+
 struct fault_net {
 	struct memory memory;           /* owns all arrays below */
 	struct fault_options options;   /* `orders` says nothing any more; `nodes` is name */
@@ -112,6 +116,8 @@ struct fault_net {
 	size_t skipped;                 /* see fault_net_skipped */
 	struct fault_heap heap;
 	struct fault_forces forces;     /* the permanent ones come first */
+	struct fault_lookup lookup;
+	size_t in_force[FAULT_ORDERS];  /* by kind, without the permanent ones */
 	struct fault_force **hold[FAULT_HOLDS];         /* by node */
 	struct fault_nemesis_state nemesis;
 	bool calm, calm_done;           /* the options' settings have ended; calm_ns is past */
@@ -124,8 +130,10 @@ struct fault_net {
 	/* cut.c: bit TO of row FROM */
 	uint64_t *cut;
 	size_t words;                   /* of a row */
-	bool any_cut, stale_cut;
-	size_t cut_forces;
+	size_t cut_words;               /* that are not 0 */
+	uint64_t *cut_count[FAULT_CUT_DIGITS];  /* how many faults cut each link: one such matrix per binary digit */
+	size_t cut_digits;              /* that are allocated */
+	bool stale_cut;                 /* the faults' nodes are changing: fault_cut_rebuild follows */
 	size_t biting;                  /* link orders in force, the permanent ones too, that do something */
 	uint64_t version;
 
@@ -173,7 +181,11 @@ char *fault_shape_drawn(struct fault_net *, const struct fault_order *, struct f
 
 /* --- cut.c --- */
 
-void fault_cut_add(struct fault_net *, const struct fault_order *);
+/* Makes room for one more partition or isolation.  Returns false if memory runs out. */
+__attribute__((warn_unused_result))
+bool fault_cut_reserve(struct fault_net *);
+/* Adds the order's cuts if `starts`, and otherwise takes them back. */
+void fault_cut_count(struct fault_net *, const struct fault_order *, bool starts);
 /* All anew, of what is in force. */
 void fault_cut_rebuild(struct fault_net *);
 
@@ -193,7 +205,6 @@ struct fault_force *fault_force_new(struct fault_net *, const struct fault_order
 void fault_force_forget(struct fault_net *, const char *name);
 /* May no more begin? */
 bool fault_full(const struct fault_net *);
-struct fault_force *fault_force_find(const struct fault_net *, uint64_t id);
 
 /* --- nemesis.c --- */
 

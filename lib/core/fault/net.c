@@ -65,7 +65,7 @@ static bool allocate(struct fault_net *net)
 	       MEMORY_NEW(m, net->names.slots, net->names.room) && MEMORY_NEW(m, net->cut, n * net->words) &&
 	       MEMORY_NEW(m, net->member, n) && MEMORY_NEW(m, net->pool, n) && MEMORY_NEW(m, net->group, n) &&
 	       MEMORY_NEW(m, net->named, net->words) && MEMORY_NEW(m, net->among, net->words) &&
-	       MEMORY_NEW(m, net->planned, o->order_count) &&
+	       MEMORY_NEW(m, net->planned, o->order_count) && fault_lookup_init(&net->lookup, m, o->order_count) &&
 	       MEMORY_RESERVE(m, net->heap.due, net->heap.room, o->order_count);
 }
 
@@ -103,12 +103,9 @@ static bool set_all_links(struct fault_net *net)
 {
 	const struct fault_order all = { .kind = FAULT_ORDER_LINK, .nodes = (char[]){ "*>*" }, .permanent = true,
 					 .settings = net->options.settings };
-	struct fault_force *f = all.settings.set ? fault_force_new(net, &all, FAULT_OPTIONS_ID) : NULL;
 
 	net->options_id = FAULT_OPTIONS_ID;
-	if (f)
-		f->pattern.open = net->options.clients;
-	return f || !all.settings.set;
+	return !all.settings.set || fault_force_new(net, &all, FAULT_OPTIONS_ID);
 }
 
 static const char *options_wrong(const struct fault_options *o)
@@ -197,7 +194,7 @@ static void carry_out_planned(struct fault_net *net, struct fault_planned *p)
 {
 	const struct fault_order *o = &p->order;
 	bool lacks_nodes = !(net->options.late_nodes && o->kind == FAULT_ORDER_LINK) && fault_check(net, o);
-	bool gone = lacks_nodes || (o->kind == FAULT_ORDER_HEAL && o->id && !fault_force_find(net, o->id));
+	bool gone = lacks_nodes || (o->kind == FAULT_ORDER_HEAL && o->id && !fault_lookup_id(&net->lookup, o->id));
 
 	net->skipped += lacks_nodes && !net->calm_done;
 	fault_heap_remove(&net->heap, &p->due);
@@ -251,8 +248,6 @@ static void run_due(struct fault_net *net, uint64_t now_ns)
 
 static void hand_out(struct fault_net *net, struct fault_out *out)
 {
-	if (net->stale_cut)
-		fault_cut_rebuild(net);
 	net->handed = true;
 	*out = (struct fault_out){ net->told.order, net->told.count };
 }
@@ -271,7 +266,7 @@ const char *fault_net_order(struct fault_net *net, uint64_t now_ns, const struct
 	if (wrong)
 		return wrong;
 	run_due(net, now_ns);
-	if (o->kind == FAULT_ORDER_HEAL && o->id && !fault_force_find(net, o->id))
+	if (o->kind == FAULT_ORDER_HEAL && o->id && !fault_lookup_id(&net->lookup, o->id))
 		wrong = "no fault in force has that id";
 	else if (begins(o) && fault_full(net))
 		wrong = "more than 65536 faults would be in force";
@@ -279,8 +274,6 @@ const char *fault_net_order(struct fault_net *net, uint64_t now_ns, const struct
 		wrong = "there is no memory";
 	if (!wrong)
 		hand_out(net, out);
-	else if (net->stale_cut)
-		fault_cut_rebuild(net);
 	return wrong;
 }
 
@@ -379,21 +372,9 @@ uint64_t fault_net_version(const struct fault_net *net)
 	return net->version;
 }
 
-void fault_net_settings(const struct fault_net *net, const char *from, size_t from_len, int from_index,
-			const char *to, size_t to_len, int to_index, struct fault_settings *s)
-{
-	bool from_node = from_index >= 0, to_node = to_index >= 0;
-
-	*s = (struct fault_settings){ 0 };
-	for (const struct fault_force *f = net->forces.first; f; f = f->after)
-		if (f->order.kind == FAULT_ORDER_LINK &&
-		    fault_pattern_matches(&f->pattern, from, from_len, from_node, to, to_len, to_node))
-			fault_settings_add(s, &f->order.settings);
-}
-
 bool fault_net_quiet(const struct fault_net *net)
 {
-	return !net->any_cut && !net->biting;
+	return !net->cut_words && !net->biting;
 }
 
 bool fault_net_calm(const struct fault_net *net)
@@ -416,6 +397,16 @@ void fault_net_list(const struct fault_net *net, uint64_t now_ns, const char *fr
 		net->listed[count++].for_ns = f->due.at_ns == FAULT_NEVER ? 0 : f->due.at_ns - now_ns;
 	}
 	*out = (struct fault_out){ net->listed, count };
+}
+
+size_t fault_net_count(const struct fault_net *net, unsigned kinds)
+{
+	size_t count = 0;
+
+	for (unsigned kind = 0; kind < FAULT_ORDERS; kind++)
+		if (kinds >> kind & 1)
+			count += net->in_force[kind];
+	return count;
 }
 
 void fault_net_in_force(const struct fault_net *net, uint64_t now_ns, struct fault_out *out)

@@ -1,5 +1,6 @@
 /* proxies: see proxies.h */
 #include "cmd/netfault/realtime/tcp/proxies.h"
+#include "lib/core/fault/lookup.h"
 #include "lib/base/os/spawn.h"
 #include "cmd/netfault/realtime/tcp/tcp.h"
 #include "lib/base/os/descriptor.h"
@@ -208,7 +209,7 @@ static void send_state(struct server *s)
 
 		s->state.silent[dir] = s->paused || fault_net_cut(faults, fault_net_node(faults, from, strlen(from)),
 								  fault_net_node(faults, to, strlen(to)));
-		fault_net_list(faults, 0, from, to, &out);
+		fault_net_list_effective(faults, from, to, &out);
 		send_faults(s, dir, &out);
 	}
 	s->state.down = s->is.refuses;
