@@ -262,6 +262,24 @@ static uint32_t number_process(struct history *h, struct wire_text json)
 	return n;
 }
 
+/* Jepsen's kafka workload has values such as [[:send 7 1] [:poll]], and assigns or subscribes to a list of keys. */
+static bool is_of_kafka(const struct wire_value *m)
+{
+	struct wire_value micro, f;
+
+	if (wire_is(&m[M_F], "assign") || wire_is(&m[M_F], "subscribe"))
+		return value_elements(m[M_VALUE], &micro, 1);
+	if (!wire_is(&m[M_F], "send") && !wire_is(&m[M_F], "poll") && !wire_is(&m[M_F], "txn"))
+		return false;
+	return value_elements(m[M_VALUE], &micro, 1) && value_elements(micro, &f, 1) && (wire_is(&f, "send") || wire_is(&f, "poll"));
+}
+
+static int refuse_kafka(struct history *h)
+{
+	return history_refuse(h, "no built-in model reads the operations of the kafka workload: "
+			      "convert them to publish and poll, as lincheck(1) describes");
+}
+
 /* An operation that no register has; another object may. */
 static int refuse_function(struct history *h, const struct wire_value *f)
 {
@@ -272,6 +290,15 @@ static int refuse_function(struct history *h, const struct wire_value *f)
 		object = h->options.object_of(name);
 	if (object)
 		return history_refuse(h, "f is \"%s\", which is an operation of a %s: use --model", name, object);
+	if (wire_is(f, "send"))
+		return refuse_kafka(h);
+	if (wire_is(f, "broadcast"))
+		return history_refuse(h, "no built-in model reads the broadcast workload: convert it to a set, as lincheck(1) describes");
+	if (wire_is(f, "echo") || wire_is(f, "generate"))
+		return history_refuse(h, "no built-in model reads the %s workload: write a model program, as faultline-models(7) describes",
+				      wire_is(f, "echo") ? "echo" : "unique-ids");
+	if (wire_is(f, "add"))
+		return history_refuse(h, "f is \"add\", which is an operation of a set or a counter: use --model set or --model counter");
 	if (wire_is(f, "publish") || wire_is(f, "poll"))
 		return history_refuse(h, "f is %.*s, which is an operation of a stream: use --model stream",
 				      (int)f->json.len, f->json.p);
@@ -308,6 +335,8 @@ static int check_line(struct history *h, const struct wire_value *m, enum type *
 		return 1;
 	if (!*f && m[M_PROCESS].kind == WIRE_STRING)
 		return 1;
+	if ((!*f || *f == F_TXN || (*f == F_CALL && !h->options.nameless)) && !h->counts.succeeded && is_of_kafka(m))
+		return refuse_kafka(h);
 	if (!*f)
 		return refuse_function(h, &m[M_F]);
 	*type = (enum type)word(&m[M_TYPE], type_name, TYPE_INFO + 1);
