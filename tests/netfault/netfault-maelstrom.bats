@@ -137,7 +137,7 @@ crash() {
 	run --separate-stderr netfault --virtual --seed 1 -n n1='exec cat >/dev/null' < <(echoes n1 1)
 	assert_success
 	assert_equal "$stderr" "netfault: stdin: 1 of 1 requests have no answer after 5000 ms
-netfault: node 'n1' has not replied to init: if it is a Maelstrom node, add --maelstrom"
+netfault: node 'n1' has written nothing: does it flush its output after each line? If it does and is a Maelstrom node, add --maelstrom"
 	run --separate-stderr netfault --virtual --seed 1 -n n1='exec cat >/dev/null' </dev/null
 	assert_equal "$stderr" ""
 }

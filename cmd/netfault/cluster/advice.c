@@ -12,7 +12,7 @@ static bool is_needed(const struct advice *a)
 	return !a->is_settled && !a->members->router->losses.warned_partial;
 }
 
-void advice_on_silence(struct advice *a)
+static void advise_on_missing_replies(struct advice *a, bool is_overdue)
 {
 	struct run *run = a->members->run;
 
@@ -23,11 +23,24 @@ void advice_on_silence(struct advice *a)
 	for (size_t i = 0; i < a->members->nodes && is_needed(a); i++) {
 		const struct member *m = &a->members->member[i];
 
-		if (m->initialized || !m->end->up)
+		if (m->initialized || !m->end->up || (m->end->lines && !is_overdue))
 			continue;
-		run_warn(run, "%s has not replied to init: if it is a Maelstrom node, add --maelstrom", m->end->label);
+		if (m->end->lines)
+			run_warn(run, "%s has not replied to init: if it is a Maelstrom node, add --maelstrom", m->end->label);
+		else
+			run_warn(run, "%s " ADVICE_FLUSH " If it does and is a Maelstrom node, add --maelstrom", m->end->label);
 		a->is_settled = true;
 	}
+}
+
+void advice_on_silence(struct advice *a)
+{
+	advise_on_missing_replies(a, true);
+}
+
+void advice_on_end(struct advice *a)
+{
+	advise_on_missing_replies(a, false);
 }
 
 /* These signals come from an operator or the system, not from a bug in the node. */

@@ -1,8 +1,11 @@
-/* advice: suggests --maelstrom, at most once, if a node seems to be written for Maelstrom and runs without that option. */
+/* advice: suggests one remedy per run for a node that does not flush its output, or that seems to need --maelstrom. */
 #ifndef NETFAULT_CLUSTER_ADVICE_H
 #define NETFAULT_CLUSTER_ADVICE_H
 
 #include "cmd/netfault/cluster/member.h"
+
+/* Follows the label of a process. */
+#define ADVICE_FLUSH "has written nothing: does it flush its output after each line?"
 
 struct advice {
 	const struct members *members;
@@ -11,6 +14,8 @@ struct advice {
 
 /* Call when a client's replies are overdue. */
 void advice_on_silence(struct advice *);
+/* Call if a client still lacks replies when the run ends, before the nodes exit and thereby flush their output. */
+void advice_on_end(struct advice *);
 /* Call when a node has exited by itself, with the status of waitpid. */
 void advice_on_exit(struct advice *, const struct member *, int status);
 

@@ -183,11 +183,23 @@ static void cut_off_clients(struct lockstep *l)
 	}
 }
 
+static bool has_unanswered_client(const struct lockstep *l)
+{
+	for (size_t i = l->processes.nodes; i < l->processes.count; i++)
+		if (l->processes.process[i].end->requests > l->processes.process[i].end->replies)
+			return true;
+	return l->console.end.requests > l->console.end.replies;
+}
+
 /* Ends a run whose clients and faults have started. */
 static void end_test(struct lockstep *l)
 {
 	const struct net_options *o = l->run.options;
 
+	if (has_unanswered_client(l)) {
+		shutdown_check_last_lines(&l->parties);
+		advice_on_end(&l->cluster.advice);
+	}
 	if (o->virtual_time.stop)
 		freeze_all(&l->parties, &l->console);
 	if (o->virtual_time.hosts && l->run.now_ns == l->agenda.until_ns)

@@ -9,6 +9,10 @@
 
 #include <assert.h>
 
+struct held_line {
+	uint32_t len, hops;
+};
+
 struct party *party_of(struct router_end *end)
 {
 	assert(end->ops->put == party_put);
@@ -20,6 +24,7 @@ void parties_open(struct parties *all, struct processes *processes, struct turns
 	const struct net_options *o = all->run->options;
 	const bool needs_journal = disk_needs_journal(o);
 
+	loops_init(&all->loops, processes, all->agenda);
 	all->nodes = o->topology.nodes;
 	all->clients_left = o->topology.clients;
 	all->count = all->nodes + all->clients_left;
@@ -103,6 +108,8 @@ int party_reap(struct party *p)
 
 	observers_reaped(p->all->observers, p->process, status);
 	process_close(p->process);
+	p->all->loops.held_bytes -= p->held.len;
+	p->hops = 0;
 	buf_release(&p->held);
 	p->has_output = false;
 	return status;
@@ -192,6 +199,9 @@ void party_route(struct party *p, const char *lines, size_t len)
 			losses_incomplete(&p->all->cluster->router.losses, &p->end);
 			return;
 		}
+		p->all->cluster->network.traffic->hops = p->hops + 1;
+		if (p->end.role == ROUTER_NODE)
+			loops_sent(&p->all->loops, p->process, (struct wire_text){ lines, (size_t)(newline - lines) }, p->hops + 1);
 		if (may_send(p, lines, (size_t)(newline - lines)))
 			router_line(&p->all->cluster->router, &p->end, lines, (size_t)(newline - lines));
 		lines = newline + 1;
@@ -203,6 +213,9 @@ static void route_output(struct party *p)
 	p->has_output = false;
 	party_route(p, p->process->pipes.output.at, p->turn.end);
 	turn_finish(&p->turn);
+	/* Under simtime, a process that is still busy may reply in a later turn. */
+	if (p->process->time.wake_shown_ns > p->process->time.shown_ns)
+		p->hops = 0;
 }
 
 /* --- Turns --- */
@@ -232,22 +245,29 @@ enum router_loss party_put(struct router_end *to, struct router_end *from, const
 		return LOSS_QUEUE;
 	if (o->virtual_time.hosts)
 		census_packet(&p->all->observers->census, from, to, line, len);
-	agenda_push_line(p->all->agenda, p->process, line, len);
+	agenda_push_line(p->all->agenda, p->process, line, len,
+			 loops_received(&p->all->loops, from, to, (struct wire_text){ line, len }));
 	return ROUTER_DELIVERED;
 }
 
-static void hold(struct party *p, const char *line, size_t len)
+static void hold(struct party *p, const char *line, size_t len, uint32_t hops)
 {
-	buf_add(&p->held, &len, sizeof(len));
+	const struct held_line head = { (uint32_t)len, hops };
+
+	buf_add(&p->held, &head, sizeof(head));
 	buf_add(&p->held, line, len + 1);
+	p->all->loops.held_bytes += sizeof(head) + len + 1;
 	party_schedule(p);
 }
 
-static void receive(struct party *p, const char *line, size_t len)
+static void receive(struct party *p, const char *line, size_t len, uint32_t hops)
 {
-	if (is_frozen(p) || p->has_output || p->held.len || p->process->time.busy_ns > p->all->run->now_ns)
-		hold(p, line, len);
-	else if (turn_defer(&p->turn, line, len))
+	if (is_frozen(p) || p->has_output || p->held.len || p->process->time.busy_ns > p->all->run->now_ns) {
+		hold(p, line, len, hops);
+		return;
+	}
+	p->hops = (uint32_t)later(p->hops, hops);
+	if (turn_defer(&p->turn, line, len))
 		party_schedule(p);
 	else
 		party_act(p, line, len);
@@ -255,23 +275,26 @@ static void receive(struct party *p, const char *line, size_t len)
 
 void parties_deliver(struct parties *all)
 {
-	const struct process *to = agenda_pop_line(all->agenda, &all->line);
+	uint32_t hops;
+	const struct process *to = agenda_pop_line(all->agenda, &all->line, &hops);
 
 	if (to && to->pid)
-		receive(&all->party[to->index], all->line.at, all->line.len - 1);
+		receive(&all->party[to->index], all->line.at, all->line.len - 1, hops);
 }
 
 /* A host gets all its packets in one turn, or a busy one would fall ever further behind. */
 static void act_on_held(struct party *p)
 {
 	struct buf *b = &p->all->line;
-	size_t len;
+	struct held_line head;
 
 	buf_clear(b, p->held.len);
 	do {
-		memcpy(&len, p->held.at, sizeof(len));
-		buf_add(b, p->held.at + sizeof(len), len + 1);
-		buf_drop(&p->held, sizeof(len) + len + 1);
+		memcpy(&head, p->held.at, sizeof(head));
+		buf_add(b, p->held.at + sizeof(head), head.len + 1);
+		buf_drop(&p->held, sizeof(head) + head.len + 1);
+		p->all->loops.held_bytes -= sizeof(head) + head.len + 1;
+		p->hops = (uint32_t)later(p->hops, head.hops);
 	} while (p->held.len && p->all->run->options->virtual_time.hosts);
 	party_act(p, b->at, b->len - 1);
 }

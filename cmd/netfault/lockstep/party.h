@@ -7,6 +7,7 @@
 #ifndef NETFAULT_LOCKSTEP_PARTY_H
 #define NETFAULT_LOCKSTEP_PARTY_H
 
+#include "cmd/netfault/lockstep/loops.h"
 #include "cmd/netfault/lockstep/turn/turn.h"
 
 /* Replaces the usual treatment of a client. */
@@ -21,7 +22,8 @@ struct party {
 	struct parties *all;
 	struct process *process;
 	struct turn turn;
-	struct buf held;                /* for each line: its length, its bytes and its newline */
+	struct buf held;                /* for each line: a struct held_line, its bytes and its newline */
+	uint32_t hops;                  /* of the line that it is handling; see loops.h */
 	bool has_output;                /* that waits for the end of its turn */
 	uint64_t restart_ns;            /* without a process: its next start, or FAULT_NEVER */
 	uint64_t requests;              /* of a client, under --requests */
@@ -37,6 +39,7 @@ struct parties {
 	struct party *party;            /* by process */
 	size_t count, nodes;
 	size_t clients_left;            /* that have not exited */
+	struct loops loops;
 	struct buf line;                /* the input of the current turn */
 };
 

@@ -169,6 +169,7 @@ const struct traffic_message *traffic_take(struct traffic *t, uint64_t now_ns)
 	for (settle(t); traffic_next(t) <= now_ns; settle(t)) {
 		struct traffic_message *m = t->taken = traffic_queue_take(&t->queue);
 
+		t->hops = m->hops;
 		t->bytes -= m->len;
 		t->of_clients -= m->of_client;
 		if (arrives(t, now_ns, m))
@@ -211,7 +212,7 @@ static inline void enqueue(struct traffic *t, uint64_t now, const struct traffic
 		return;
 	}
 	m = traffic_pool_get(&t->pool, room);
-	*m = (struct traffic_message){ .copy = c, .room = room, .why = head->why, .replayed = head->replayed };
+	*m = (struct traffic_message){ .copy = c, .room = room, .why = head->why, .hops = t->hops, .replayed = head->replayed };
 	m->of_client = c.link->from_index < 0 || c.link->to_index < 0;
 	memcpy(m->line, line.p, line.len);
 	m->len = changed ? fault_damage(fate, m->line, line.len) : line.len;

@@ -57,6 +57,7 @@ struct traffic_message {
 	struct traffic_copy copy;
 	size_t room, len;               /* bytes of the piece of memory, and of the line */
 	const char *why;                /* it is lost when it arrives, as a replayed trace tells; NULL: not */
+	uint32_t hops;                  /* of the traffic, when the message was sent */
 	bool replayed;                  /* and no partition stops it: its trace has told all */
 	bool of_client;                 /* an end of its link was not a node when it was sent */
 	char line[];                    /* and a newline */
@@ -66,6 +67,7 @@ struct traffic {
 	struct traffic_options options;
 	struct fault_net *net;          /* the caller starts and ends its faults */
 	bool faults_held;               /* the caller's: the settings of links do not apply yet */
+	uint32_t hops;                  /* the caller's: each message that waits stores it, and traffic_take restores it */
 	struct traffic_queue queue;     /* the messages under way */
 	size_t bytes, of_clients;       /* their size; how many are from or to a client */
 	uint64_t overflowed;            /* dropped as too much was under way */

@@ -89,6 +89,7 @@ static void shut_down(void *net)
 
 	n->cluster.router.losses.closing = !n->ports.stdio;
 	n->lost_down = n->cluster.router.losses.count[LOSS_DOWN];
+	clients_before_shutdown(&n->clients);
 	children_stop(&n->children);
 }
 

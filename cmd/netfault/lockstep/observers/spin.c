@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 enum {
-	MS = 1000000, HINT_BYTES = 512, SLOTS = 1 << 16,
+	MS = 1000000, SLOTS = 1 << 16,
 	REST_NS = 250000,               /* a shorter wait is part of a polling loop; a line of input excuses as much */
 	WAKE_NS = 50000,                /* the polling that a wake-up in lockstep counts for */
 	REPLY_MS = 100,                 /* the CPU time that a reply excuses: a saturated node never waits either */
@@ -22,7 +22,8 @@ enum {
 };
 
 static int shared;
-static bool prints;                     /* no parent prints the hint, and it has not been printed */
+static bool prints;                     /* no parent prints the hints */
+static bool is_printed[SPIN_HINTS];
 
 int spin_open(void)
 {
@@ -36,22 +37,52 @@ int spin_open(void)
 
 void spin_print(void)
 {
-	char text[HINT_BYTES] = "";
+	for (off_t i = 0; i < SPIN_HINTS && prints; i++) {
+		char text[SPIN_HINT_BYTES] = "";
 
-	if (prints && pread(shared, text, sizeof(text) - 1, 0) > 0 && *text) {
+		if (is_printed[i] || pread(shared, text, sizeof(text) - 1, i * SPIN_HINT_BYTES) <= 0 || !*text)
+			continue;
 		fputs(isatty(STDERR_FILENO) ? "\r\033[K" : "", stderr);         /* erases a progress line */
 		warn("%s", text);
-		prints = false;
+		is_printed[i] = true;
 	}
+}
+
+void spin_hint(enum spin_hint which, const char text[static SPIN_HINT_BYTES])
+{
+	(void)!pwrite(shared, text, SPIN_HINT_BYTES, (off_t)which * SPIN_HINT_BYTES);
+	spin_print();
+}
+
+static off_t slot(const struct processes *all, enum spin_limit which)
+{
+	const uint64_t index = all->cluster->network.seed % SLOTS * SPIN_LIMITS + which;
+
+	return (off_t)SPIN_HINTS * SPIN_HINT_BYTES + (off_t)(index * sizeof(uint64_t));
+}
+
+uint64_t spin_limit(const struct processes *all, enum spin_limit which, uint64_t usual)
+{
+	uint64_t limit = 0;
+
+	(void)!pread(shared, &limit, sizeof(limit), slot(all, which));
+	return limit ? least(limit, usual) : usual;
+}
+
+void spin_lower_limit(const struct processes *all, enum spin_limit which, uint64_t limit)
+{
+	(void)!pwrite(shared, &limit, sizeof(limit), slot(all, which));
 }
 
 static void hint(struct spins *spins, const struct process *p, const char *under_virtual, const char *in_lockstep)
 {
-	char text[HINT_BYTES] = "";
+	char text[SPIN_HINT_BYTES] = "";
 
+	if (spins->hinted)
+		return;
 	snprintf(text, sizeof(text), "%s %s", p->end->label, p->pipes.talk >= 0 ? under_virtual : in_lockstep);
-	spins->hinted = spins->hinted || pwrite(shared, text, sizeof(text), 0) > 0;
-	spin_print();
+	spin_hint(SPIN_HINT_PROCESS, text);
+	spins->hinted = true;
 }
 
 void spin_idle(struct spins *spins, const struct process *p, const struct spin_turn *turn)
@@ -114,18 +145,12 @@ void spins_probe(struct spins *spins, uint64_t events)
 	}
 }
 
-static off_t slot(const struct processes *all)
-{
-	return (off_t)(HINT_BYTES + all->cluster->network.seed % SLOTS * sizeof(uint64_t));
-}
-
 void spin_fail(const struct spins *spins, const struct process *p)
 {
 	struct processes *all = p->all;
-	const uint64_t again_ms = AGAIN_MS + 2 * spins->longest_ms;
 	char at[DURATION_BYTES];
 
-	(void)!pwrite(shared, &again_ms, sizeof(again_ms), slot(all));
+	spin_lower_limit(all, SPIN_LIMIT_CPU_MS, AGAIN_MS + 2 * spins->longest_ms);
 	duration_write(at, all->run->now_ns / MS * MS);
 	if (!all->run->quiet)
 		failure_warn(p->end->role == ROUTER_NODE ? FAILURE_NODE : FAILURE_CLIENT, p->end->label,
@@ -140,10 +165,10 @@ void spins_sample(struct spins *spins)
 {
 	const struct processes *all = spins->all;
 	const char *given = getenv("FAULTLINE_COMPUTE_MS");
-	uint64_t limit_ms = given ? strtoull(given, NULL, 10) : 0, again_ms = 0, all_ms = 0;
+	uint64_t limit_ms = given ? strtoull(given, NULL, 10) : 0, again_ms, all_ms = 0;
 
-	(void)!pread(shared, &again_ms, sizeof(again_ms), slot(all));
 	limit_ms = limit_ms ? limit_ms : LIMIT_MS;
+	again_ms = spin_limit(all, SPIN_LIMIT_CPU_MS, limit_ms);
 	for (struct process *p = all->process; p < all->process + all->count && !all->run->over; p++) {
 		struct spin *s = &spins->spin[p->index];
 		const uint64_t ns = p->pid && s->busy ? cpu_ns(p->pid) : 0;
@@ -152,7 +177,7 @@ void spins_sample(struct spins *spins)
 		s->used_ms = (ns - least(ns, s->from_ns + s->excused_ns)) / MS;
 		/* Nodes that spin take turns, so their times add up.  Nodes that are only starting do not count. */
 		all_ms += p->member->initialized ? s->used_ms : 0;
-		if (s->used_ms > least(limit_ms, again_ms ? again_ms : UINT64_MAX))
+		if (s->used_ms > again_ms)
 			spin_fail(spins, p);
 		else if (s->used_ms && later(s->used_ms, all_ms) > limit_ms / 6)
 			hint(spins, p, "keeps computing without waiting: make each loop block or sleep, in every thread",

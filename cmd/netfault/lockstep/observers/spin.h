@@ -1,8 +1,8 @@
 /*
  * spin: finds processes that poll, by virtual time, or that never stop computing, by CPU time.
  *
- * The runs of --seeds share a sparse file with their parent.  It starts with a hint, which the parent prints once.  A
- * seed that reaches the CPU limit then has a slot with a lower limit, which makes its later runs short.
+ * The runs of --seeds share a sparse file with their parent.  It starts with the hints, which the parent prints once.
+ * A seed that reaches a limit then has a slot with a lower limit, which makes its later runs short.
  *
  * Invariant: CPU time can end a run, but never changes the order of its events.
  */
@@ -34,10 +34,20 @@ struct spin_turn {
 	bool polls;                     /* simtime has stretched its wait */
 };
 
-/* spin_open returns the file whose path a parent gives its runs in SPIN_ENV.  spin_print prints their hint, once. */
+/* spin_open returns the file whose path a parent gives its runs in SPIN_ENV.  spin_print prints their hints, once. */
 #define SPIN_ENV "NETFAULT_SPIN"
 int spin_open(void);
 void spin_print(void);
+
+enum { SPIN_HINT_BYTES = 512 };
+enum spin_hint { SPIN_HINT_PROCESS, SPIN_HINT_LOOP, SPIN_HINT_FLUSH, SPIN_HINTS };
+enum spin_limit { SPIN_LIMIT_CPU_MS, SPIN_LIMIT_MESSAGES, SPIN_LIMITS };
+
+/* Prints the hint, or passes it to the parent. */
+void spin_hint(enum spin_hint, const char text[static SPIN_HINT_BYTES]);
+/* Returns `usual`, or the lower limit that an earlier run of this seed has set. */
+uint64_t spin_limit(const struct processes *, enum spin_limit, uint64_t usual);
+void spin_lower_limit(const struct processes *, enum spin_limit, uint64_t limit);
 
 void spins_init(struct spins *, const struct processes *);
 void spins_release(struct spins *);

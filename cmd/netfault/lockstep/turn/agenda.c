@@ -9,7 +9,7 @@ enum { KEEP_BYTES = 1 << 20 };
 struct arrival {
 	const struct process *to;
 	uint64_t starts;
-	size_t len;
+	uint32_t len, hops;
 };
 
 void agenda_open(struct agenda *a, const struct processes *all, const struct input *input)
@@ -24,20 +24,21 @@ void agenda_close(struct agenda *a)
 	timetable_release(&a->timetable);
 }
 
-void agenda_push_line(struct agenda *a, const struct process *to, const char *line, size_t len)
+void agenda_push_line(struct agenda *a, const struct process *to, const char *line, size_t len, uint32_t hops)
 {
-	const struct arrival head = { .to = to, .starts = to->starts, .len = len };
+	const struct arrival head = { .to = to, .starts = to->starts, .len = (uint32_t)len, .hops = hops };
 
 	buf_add(&a->arrived, &head, sizeof(head));
 	buf_add(&a->arrived, line, len);
 }
 
-const struct process *agenda_pop_line(struct agenda *a, struct buf *line)
+const struct process *agenda_pop_line(struct agenda *a, struct buf *line, uint32_t *hops)
 {
 	struct arrival head;
 
 	assert(a->arrived.len > sizeof(head));
 	memcpy(&head, a->arrived.at, sizeof(head));
+	*hops = head.hops;
 	buf_clear(line, KEEP_BYTES);
 	buf_add(line, a->arrived.at + sizeof(head), head.len);
 	buf_drop(&a->arrived, sizeof(head) + head.len);

@@ -23,10 +23,10 @@ struct agenda {
 void agenda_open(struct agenda *, const struct processes *, const struct input *);
 void agenda_close(struct agenda *);
 
-/* `len` includes the newline. */
-void agenda_push_line(struct agenda *, const struct process *to, const char *line, size_t len);
+/* `len` includes the newline.  loops.h defines the hops. */
+void agenda_push_line(struct agenda *, const struct process *to, const char *line, size_t len, uint32_t hops);
 /* Moves the first line of `arrived` to `line`.  Returns its process, or NULL if that was restarted meanwhile. */
-const struct process *agenda_pop_line(struct agenda *, struct buf *line);
+const struct process *agenda_pop_line(struct agenda *, struct buf *line, uint32_t *hops);
 
 /* Returns the time of the next line of stdin, or FAULT_NEVER. */
 static inline uint64_t agenda_next_input(const struct agenda *a)

@@ -5,11 +5,13 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 enum {
 	KEEP_BYTES = 1 << 16, IDLE_BYTES_MAX = 1 << 10, FILLS_BYTES = 1 << 15,
 	SILENT_MS = 30000,              /* of real time, for a turn that uses no CPU time */
+	MUTE_MS = 5000,                 /* the same, before a hint for a process that has never written */
 	FLUSH_TICKS = 10,               /* between flushes of the trace */
 };
 
@@ -32,12 +34,31 @@ void turns_tick(struct turns *turns)
 		over->show(over->what, run->now_ns);
 }
 
+/* A process that is only slow to start has not read its input yet. */
+static bool has_read_but_not_written(const struct process *p)
+{
+	int unread;
+
+	return p->pipes.talk < 0 && !p->end->lines && !p->member->initialized && !p->pipes.output.len &&
+	       !ioctl(p->pipes.in, FIONREAD, &unread) && !unread;
+}
+
+static void hint_at_flushing(const struct process *p)
+{
+	char text[SPIN_HINT_BYTES] = "";
+
+	snprintf(text, sizeof(text), "%s " ADVICE_FLUSH, p->end->label);
+	spin_hint(SPIN_HINT_FLUSH, text);
+}
+
 /* Returns false if the wait for a turn that began at this tick must end, because of a signal or a limit. */
 static bool keep_waiting(struct turn *t, unsigned began)
 {
 	struct process *p = t->process;
 	const struct spins *spins = &t->turns->observers->spins;
 	const bool floods = p->pipes.output.len > PIPE_OUTPUT_BYTES_MAX;
+	const uint64_t waited_ms = (uint64_t)(signals_ticks() - began) * SIGNALS_TICK_MS;
+	uint64_t excused_ms;
 
 	turns_tick(t->turns);
 	if (floods && !p->run->over && (p->pipes.talk >= 0 || p->member->initialized))
@@ -45,7 +66,10 @@ static bool keep_waiting(struct turn *t, unsigned began)
 	if (signals_came() || p->run->over)
 		return false;
 	/* A process that gets a tenth of a CPU reaches the limit on CPU time first. */
-	if (!floods && (signals_ticks() - began) * SIGNALS_TICK_MS < SILENT_MS + 10 * spins->spin[p->index].used_ms)
+	excused_ms = 10 * spins->spin[p->index].used_ms;
+	if (waited_ms >= MUTE_MS + excused_ms && has_read_but_not_written(p))
+		hint_at_flushing(p);
+	if (!floods && waited_ms < SILENT_MS + excused_ms)
 		return true;
 	if (floods)
 		run_warn(p->run, "%s prints more than %d MiB in one turn: end each turn with an idle message", p->end->label,

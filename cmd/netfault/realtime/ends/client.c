@@ -40,6 +40,15 @@ static void explain_missing_replies(const struct clients *all)
 	advice_on_silence(&all->cluster->advice);
 }
 
+void clients_before_shutdown(const struct clients *all)
+{
+	const struct port *p;
+
+	LINKED_EACH(p, &all->ports->clients, link)
+		if (p->end.requests > p->end.replies)
+			advice_on_end(&all->cluster->advice);
+}
+
 void client_close(struct client *c)
 {
 	struct clients *all = c->all;

@@ -51,6 +51,8 @@ void client_drain(struct client *);
 void client_close(struct client *);
 /* The `turn_ended` of each client's kind, or its last step.  It may free the client. */
 void client_end_turn(struct port *);
+/* Explains missing replies.  Call before the nodes are stopped. */
+void clients_before_shutdown(const struct clients *);
 /* Closes all clients and listeners. */
 void clients_close(struct clients *);
 
