@@ -54,6 +54,7 @@ ring() {
 	run -1 --separate-stderr ring '--lockstep --until 1s' 1 0
 	assert_regex "$stderr" "netfault: $verdict 0s: 'token' from n"
 	run -0 ring '--lockstep --delay 10ns --until 6ms' 1 0
+	run -0 ring '--lockstep --until 1s' 1 1000000
 }
 
 # bats test_tags=long

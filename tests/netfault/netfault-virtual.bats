@@ -109,7 +109,7 @@ gossip() {
 	run -0 --separate-stderr netfault --virtual --seeds 1-3 --workload echo:time=2s,rate=5 \
 		-n 1 -- "$python" "$nodes/spinning.py" select </dev/null
 	assert_output "3 seeds, none fails"
-	assert_regex "$stderr" "^netfault: node 'n0' polls without waiting, [a-z :,]+ --look-cost 1ms$"
+	assert_regex "$(sed '$d' <<<"$stderr")" "^netfault: node 'n0' polls without waiting, [a-z :,]+ --look-cost 1ms$"
 }
 
 @test "a node that never stops computing gets a hint, and then fails the run" {

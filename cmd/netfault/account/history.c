@@ -184,7 +184,8 @@ static void read_line(struct reader *r, struct wire_text line)
 	struct moment at;
 	bool is_invocation;
 
-	if (*line.p != '{' || !wire_alone(line.p, line.len, &error).kind)
+	/* A workload's history is netfault's own. */
+	if (!a->options->cluster.workload && (*line.p != '{' || !wire_alone(line.p, line.len, &error).kind))
 		return;
 	wire_body(WIRE_NAMES("type", "f", "key", "value", "code", "time", "process", "node", "adapter", "oldest"), line, r->field);
 	/* The expiry of a lease is not an operation of a client. */

@@ -35,13 +35,12 @@ static bool is_real_time(const struct faults *f)
 /* Virtual time has its census for this. */
 static void add_to_account(const struct faults *f, const struct fault_out *applied)
 {
-	struct fault_out in_force;
 	uint64_t started = 0;
 
 	for (size_t i = 0; i < applied->count; i++)
 		started += account_is_fault(&applied->orders[i]);
-	fault_net_in_force(f->network->traffic->net, f->run->now_ns - f->origin_ns, &in_force);
-	account_add_change(f->run->options->trial.account, f->run->now_ns, started, in_force.count, UINT64_MAX);
+	account_add_change(f->run->options->trial.account, f->run->now_ns, started, fault_net_count(f->network->traffic->net, ~0U),
+			   UINT64_MAX);
 }
 
 /* The model has already applied the faults of the network. */

@@ -103,6 +103,10 @@ static bool advance(struct lockstep *l, uint64_t next)
 		spin_fail(&l->observers.spins, &l->processes.process[first->index]);
 		return false;
 	}
+	if (l->parties.loops.has_warned) {
+		loops_fail(&l->parties.loops, l->processes.process);
+		return false;
+	}
 	run_warn(&l->run, "virtual time stands still at %ju ns, because messages have no delay: "
 		 "give --delay, and --client-links for clients", (uintmax_t)l->run.now_ns);
 	run_stop(&l->run, EXIT_SYSTEM);

@@ -73,12 +73,12 @@ static void warn_of_loop(struct loops *l)
 	char text[SPIN_HINT_BYTES] = "";
 
 	snprintf(text, sizeof(text), "the nodes keep answering each other, which slows virtual time: %s; "
-		 "unless that is intended, ignore replies and messages that a node has already seen", l->block.names);
+		 "unless that is intended, ignore replies and messages that a node has already seen", l->names);
 	spin_hint(SPIN_HINT_LOOP, text);
 	l->has_warned = true;
 }
 
-static void fail(const struct loops *l, const struct process *p)
+void loops_fail(const struct loops *l, const struct process *p)
 {
 	struct run *run = l->all->run;
 	char at[DURATION_BYTES];
@@ -86,7 +86,7 @@ static void fail(const struct loops *l, const struct process *p)
 	spin_lower_limit(l->all, SPIN_LIMIT_MESSAGES, least(l->window, STREAK_MIN + 2 * l->longest_streak));
 	duration_write(at, run->now_ns / 1000000 * 1000000);
 	if (!run->quiet)
-		failure_warn(FAILURE_NODE, "", "the nodes never stop answering each other at virtual time %s: %s", at, l->block.names);
+		failure_warn(FAILURE_NODE, "", "the nodes never stop answering each other at virtual time %s: %s", at, l->names);
 	if (run->options->cluster.workload)
 		maelstrom_failed(run->options->cluster.workload, run->now_ns, p->end->name, "never stops answering messages");
 	run_stop(run, EXIT_NO);
@@ -99,6 +99,9 @@ static bool is_clock_stuck(struct loops *l)
 	const uint64_t left_ns = later(l->agenda->until_ns, now_ns) - now_ns;
 
 	l->streak.paced_from_ns = now_ns;
+	/* Lockstep nodes are quick, so they may use long chains.  The runs that shrink a failure have a smaller window. */
+	if (!l->all->run->options->virtual_time.simtime && l->window == WINDOW && l->streak.messages < MESSAGES_MAX)
+		return false;
 	return spent_ns < SLOW_NS * l->window && left_ns / (MESSAGES_MAX / BLOCK) >= spent_ns / (l->window / BLOCK);
 }
 
@@ -125,10 +128,11 @@ static void end_block(struct loops *l, const struct process *p)
 	has_more_backlog = hops > s->first_hops && backlog >= later(2 * s->first_backlog, BACKLOG_BYTES);
 	if (s->messages < STREAK_MIN || !(has_longer_chains || has_more_backlog))
 		return;
+	memcpy(l->names, l->block.names, sizeof(l->names));
 	if (!l->has_warned)
 		warn_of_loop(l);
 	if (is_stuck || (has_more_backlog && backlog >= (is_due ? FLOOD_BYTES * l->window : BACKLOG_BYTES_MAX)))
-		fail(l, p);
+		loops_fail(l, p);
 }
 
 void loops_sent(struct loops *l, const struct process *p, struct wire_text line, uint32_t hops)

@@ -33,6 +33,7 @@ struct loops {
 	struct loop_streak streak;
 	uint64_t longest_streak;        /* that has ended, in messages */
 	uint64_t window;                /* the messages of a streak between two verdicts */
+	char names[LOOPS_NAMES_BYTES];  /* of the last block that looked like a loop */
 	bool has_warned;
 };
 
@@ -41,5 +42,7 @@ void loops_init(struct loops *, const struct processes *, const struct agenda *)
 uint32_t loops_received(struct loops *, const struct router_end *from, const struct router_end *to, struct wire_text line);
 /* Call for each line that a node sends.  It may end the run. */
 void loops_sent(struct loops *, const struct process *, struct wire_text line, uint32_t hops);
+/* Ends the run.  Call only after the warning.  A workload blames the given node. */
+void loops_fail(const struct loops *, const struct process *);
 
 #endif

@@ -38,12 +38,8 @@ void census_restart(struct census *c, const struct fault_order *o)
 /* The fault net still lists the pause of a node that has been restarted, so the nodes' own states count for pauses. */
 static bool is_fault_in_force(const struct census *c)
 {
-	struct fault_out in_force;
-
-	fault_net_in_force(c->all->cluster->network.traffic->net, c->all->run->now_ns - c->all->cluster->faults.origin_ns, &in_force);
-	for (size_t i = 0; i < in_force.count; i++)
-		if (in_force.orders[i].kind != FAULT_ORDER_PAUSE)
-			return true;
+	if (fault_net_count(c->all->cluster->network.traffic->net, ~(1U << FAULT_ORDER_PAUSE)))
+		return true;
 	for (size_t i = 0; i < c->all->nodes; i++)
 		if (c->all->process[i].paused)
 			return true;
