@@ -46,6 +46,12 @@ repeats() {
 	loses_only_if_unsafe "./it's mine/recipe"
 }
 
+# shellcheck disable=SC2016 # the client's shell expands the variable
+@test "a recipe is strict, unless the options change its faults" {
+	run -1 faultline hosts-redis safe --seed 1 --client 'c2=[ "${FAULTLINE_STRICT-}" != 1 ]'
+	run -0 faultline hosts-redis safe --seed 1 --client 'c2=[ "${FAULTLINE_STRICT-}" != 1 ]' --calm 0s
+}
+
 # bats test_tags=long
 @test "hosts-sentinel: asynchronous replication loses a write, and WAIT for both replicas does not" {
 	loses_only_if_unsafe faultline hosts-sentinel
