@@ -223,13 +223,14 @@ static struct answer take_result(struct load *l, struct client *c, const char *t
 static struct answer parse_positions(struct load *l, const struct client *c, const char *text)
 {
 	const char *why;
+	uint64_t oldest = 0;
 
 	l->value.len = 0;
-	why = positions_parse(l->cursors, &c->op, text, &l->value);
+	why = positions_parse(l->cursors, &c->op, text, &l->value, &oldest);
 	if (why)
 		reject(l, c, why);
 	l->has_events |= *l->value.at == '[' && l->value.len > strlen("[]");
-	return (struct answer){ .code = ANSWER_OK, .read = { l->value.at, l->value.len } };
+	return (struct answer){ .code = ANSWER_OK, .read = { l->value.at, l->value.len }, .oldest = oldest };
 }
 
 static struct answer parse_success(struct load *l, struct client *c, const char *text)

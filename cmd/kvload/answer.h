@@ -25,6 +25,7 @@ struct answer {
 	struct wire_text operation, found;      /* of an error: which condition failed, and what was there */
 	/* Of a lease, or of an event that a watch tells; 0: none. */
 	uint64_t index, token;
+	uint64_t oldest;                /* the oldest available position, if a compacted poll has reported it; or 0 */
 };
 
 /* Clients are PREFIX0, PREFIX1, ...  False: the line is no answer to any of them.  An event answers the request of its watch. */

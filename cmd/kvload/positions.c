@@ -39,13 +39,11 @@ static const char *parse_published(struct cursors *cursors, const struct op *op,
 	return NULL;
 }
 
-static const char *parse_compacted(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
+static const char *parse_compacted(struct cursors *cursors, const struct op *op, const char *text, struct buf *json, uint64_t *oldest)
 {
-	uint64_t first = 0;
-
-	if (*text && (!parse_number(&text, &first) || *text))
+	if (*text && (!parse_number(&text, oldest) || *text))
 		return "expected nothing after compacted, or the oldest available position";
-	cursors_record_compacted(cursors, op, first);
+	cursors_record_compacted(cursors, op, *oldest);
 	buf_printf(json, "\"%s\"", compacted);
 	return NULL;
 }
@@ -75,12 +73,12 @@ static const char *parse_events(struct cursors *cursors, const struct op *op, co
 	return NULL;
 }
 
-const char *positions_parse(struct cursors *cursors, const struct op *op, const char *text, struct buf *json)
+const char *positions_parse(struct cursors *cursors, const struct op *op, const char *text, struct buf *json, uint64_t *oldest)
 {
 	text = skip_separators(text);
 	if (op->kind == WORKLOAD_PUBLISH)
 		return parse_published(cursors, op, text, json);
 	if (positions_is_compacted(text))
-		return parse_compacted(cursors, op, text + strlen(compacted), json);
+		return parse_compacted(cursors, op, text + strlen(compacted), json, oldest);
 	return parse_events(cursors, op, text, json);
 }

@@ -102,6 +102,8 @@ void transcript_add(struct transcript *t, const struct workload *w, const struct
 	}
 	if (a && a->code != ANSWER_OK)
 		put_error(b, a);
+	if (a && op->kind == WORKLOAD_POLL)
+		wire_put_unless_zero(b, "oldest", a->oldest);
 	if (type == HISTORY_LINE_INVOKE && t->shared) {
 		buf_puts(b, ",\"client\":");
 		wire_put_string(b, t->host, strlen(t->host));

@@ -77,6 +77,7 @@ stream_load() {
 		assert_output ""
 		lincheck --model stream history
 		assert_equal "$(grep -c '\[300,30\]' history)" 3
+		assert_equal "$(grep -c -m 1 '"oldest":300,' history)" "$(grep -c 300 <<<"$reply")"
 	done
 }
 
