@@ -72,3 +72,20 @@ in_background() {
 ended() {
 	[[ ! -e /proc/$pid || $(cat "/proc/$pid/stat" 2>/dev/null) =~ \)\ Z ]]
 }
+
+# assert_one_page: the output names one index.html, whose links all work.  Sets `page` to its path, and `text` to its text.
+assert_one_page() {
+	local link
+	assert_equal "$(grep -c 'index\.html' <<<"$output")" 1
+	page=$(sed -n 's/^# faultline: the report is //p' <<<"$output")
+	# shellcheck disable=SC2034 # for the caller
+	text=$(sed '/^<img/d; s/<[^>]*>//g; s/&quot;/"/g; s/&gt;/>/g; s/&lt;/</g' "$page")
+	while read -r link; do
+		assert [ -f "${page%/*}/$link" ]
+	done < <(grep -o "href='[^'#]*" "$page" | cut -c 7-)
+}
+
+# assert_heading PATTERN
+assert_heading() {
+	assert_regex "$(grep '<h1' "$page")" "<h1 class='failed'>$1"
+}

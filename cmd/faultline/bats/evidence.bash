@@ -14,12 +14,12 @@ faultline_unmarked_evidence() {
 	local _name
 	if [ -f message ] && command grep -q '^faultline: kept in ' message; then
 		# The message was written last, and lists the files.
-		command sed -n '2,/^faultline: /s|^  |./|p' message | while IFS= read -r _name; do
+		command sed -n '2,/^faultline: /s|^  |./|p; $s|^faultline: the report is .*|./index.html|p' message | while IFS= read -r _name; do
 			[ -L "$_name" ] || [ "$_name" -nt message ] || printf '%s\0' "$_name"
 		done
 		printf './message\0'
 	elif [[ $PWD == *.crash && -d files && -f stdout && -f stderr ]]; then
-		command find ./files ./journal ./stdin ./stdout ./stderr \
+		command find ./files ./index.html ./journal ./stdin ./stdout ./stderr \
 			! -newerct "@$(($(command stat -c %Z stderr) + 10))" -print0 2>/dev/null
 	fi
 }
@@ -44,7 +44,7 @@ faultline_can_keep() {
 	local _file
 	[ -e "$_kept" ] || [ -L "$_kept" ] || return 0
 	[ -n "$1" ] && [ -d "$_kept" ] && [ ! -L "$_kept" ] && [ -w "$_kept" ] || return 1
-	for _file in "$1"/* message .faultline-files; do
+	for _file in "$1"/* message index.html picture.svg why.svg player.html .faultline-files; do
 		[ ! -e "$_kept/${_file##*/}" ] && [ ! -L "$_kept/${_file##*/}" ] || return 1
 	done
 }
@@ -68,7 +68,7 @@ faultline_record_evidence() {
 	(
 		builtin cd -- "$_kept" || exit
 		faultline_list_evidence | while IFS= read -r -d '' _record; do
-			[[ -n ${1-} && ${_record:66} != ./message && ! -f $1/${_record:66} ]] || printf '%s\0' "$_record"
+			[[ -n ${1-} && ${_record:66} != ./message && ! -e $1/${_record:66} ]] || printf '%s\0' "$_record"
 		done >.faultline-files
 	) || true
 }

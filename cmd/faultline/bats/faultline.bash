@@ -73,6 +73,7 @@ if declare -p faultline_answers &>/dev/null; then
 fi
 faultline_dir=          # what lies there is kept if the test fails; cluster_dir in it is the nodes'
 faultline_pid=          # netfault's, while a cluster runs
+faultline_has_kept=     # set once the evidence of this test is saved
 faultline_guarded=      # the number of teardowns that were wrapped, or empty
 declare -gA faultline_asked=() faultline_answers=()
 
@@ -86,10 +87,14 @@ declare -gA faultline_asked=() faultline_answers=()
 . "$faultline_home/evidence.bash"
 # shellcheck source=cmd/faultline/bats/judges.bash
 . "$faultline_home/judges.bash"
+# shellcheck source=cmd/faultline/bats/page.bash
+. "$faultline_home/page.bash"
 # shellcheck source=cmd/faultline/bats/paths.bash
 . "$faultline_home/paths.bash"
 # shellcheck source=cmd/faultline/bats/proxy.bash
 . "$faultline_home/proxy.bash"
+# shellcheck source=cmd/faultline/bats/search.bash
+. "$faultline_home/search.bash"
 # shellcheck source=cmd/faultline/bats/simulate.bash
 . "$faultline_home/simulate.bash"
 
@@ -97,6 +102,7 @@ declare -gA faultline_asked=() faultline_answers=()
 
 # faultline_fail LINE...
 faultline_fail() {
+	faultline_record_failure "$@"
 	printf 'faultline: %s\n' "$1" >&2
 	shift
 	[ -z "$*" ] || printf '%s\n' "$@" >&2
@@ -261,7 +267,7 @@ faultline_new_directory() {
 		faultline_nodes_dir=$(CDPATH='' command cd "${1:-$faultline_dir/nodes}" && command pwd) &&
 		: >"$faultline_dir/netfault.log" || return 1
 	faultline_publish cluster_dir "$faultline_nodes_dir"
-	faultline_msg_id=0 faultline_connection='' faultline_mark='' faultline_loads=0 faultline_load_pid=''
+	faultline_msg_id=0 faultline_connection='' faultline_mark='' faultline_loads=0 faultline_load_pid='' faultline_failed_seeds=()
 	# The same nodes go on: what the loads asked before is part of their history.
 	[[ -n $_before && $faultline_nodes_dir == "$_nodes_before" && $_loads -gt 0 ]] || return 0
 	faultline_loads=$_loads
@@ -326,6 +332,7 @@ faultline_no_missed_faults() {
 # Fails if a node has exited without an injected fault.
 faultline_no_deaths() {
 	local _deaths _node _how
+	[ -e "$faultline_dir/trace" ] || return 0
 	_deaths=$(command sed -n '/"asked":true}$/!s/^{"at":[0-9]*,"event":"death","node":"\([^"]*\)",\(.*\)}$/\1 \2/p' "$faultline_dir/trace" || true)
 	[ -z "$_deaths" ] || faultline_fail 'a node exited unexpectedly:' "$(while read -r _node _how; do
 		echo "  $_node: ${_how//\"/}"
@@ -335,7 +342,7 @@ faultline_no_deaths() {
 
 # node_log NODE: what it has said on stderr, or what netfault has.
 faultline_node_log() {
-	command sed -n "s/^${1//./\\.}: //p" "$faultline_dir/netfault.log"
+	[ ! -e "$faultline_dir/netfault.log" ] || command sed -n "s/^${1//./\\.}: //p" "$faultline_dir/netfault.log"
 }
 
 node_log() {
@@ -369,10 +376,14 @@ faultline_wrap_teardown() {
 
 # cluster_teardown [STATUS]: ends all there is; if the test has failed, or the status says so, what explains it is kept.
 faultline_cluster_teardown() {
-	local _status=0
+	local _status=0 _verdict _place _line _message
 	[ -n "$faultline_dir" ] || return 0
+	faultline_find_verdict
 	[ -z "$faultline_pid" ] || faultline_cluster_stop || _status=1
+	faultline_take_failure
 	if [ "${1:-0}" != 0 ] || [ "$_status" != 0 ] || [ -z "${BATS_TEST_COMPLETED:-}" ]; then
+		_verdict+=${_verdict:+${_message:+$'\n'}}$_message
+		[ -n "$_verdict" ] || _verdict=$'the teardown failed\n'$(faultline_test_output)
 		faultline_keep
 	fi
 	faultline_dir=
@@ -389,7 +400,8 @@ faultline_choose_kept() {
 }
 
 faultline_keep() {
-	local _kept _node _from IFS=$'\n'
+	local _kept _node _from _seed _page=index.html _shrunk='' IFS=$'\n'
+	faultline_has_kept=1
 	faultline_choose_kept
 	for _node in $(faultline_logged); do
 		faultline_node_log "$_node" >"$faultline_dir/$_node.log"
@@ -399,9 +411,16 @@ faultline_keep() {
 		command rm -f "$faultline_dir"/history.[0-9]*
 		[ -s "$faultline_dir/history" ] || command rm -f "$faultline_dir/history"
 	fi
+	[ -s "$faultline_dir/netfault.out" ] || command rm -f "$faultline_dir/netfault.out"
 	faultline_draw
+	for _seed in "${faultline_failed_seeds[@]}"; do
+		! faultline_shrink_seed "$_seed" || faultline_save_inputs
+	done
 	faultline_make_room "$faultline_dir"
-	if command mkdir -p "$_kept" && command find "$faultline_dir" -maxdepth 1 -type f -exec cp -t "$_kept" {} +; then
+	[ ${#faultline_failed_seeds[@]} -eq 0 ] || faultline_write_shrunk_pages
+	[ -n "$_shrunk" ] || faultline_write_page "$faultline_dir" "$_verdict" '' "$(faultline_rerun_command)" message
+	if command mkdir -p "$_kept" && command find "$faultline_dir" -mindepth 1 -maxdepth 1 \
+		\( -type f -o -name 'seed-*' -o -name inputs \) -exec cp -R -t "$_kept" {} +; then
 		faultline_tell_kept | command tee "$_kept/message"
 		faultline_record_evidence "$faultline_dir"
 	else
@@ -420,34 +439,19 @@ faultline_draw() {
 		command rm -f "$_picture"
 }
 
-# Prints the test's name as the file has it, with backslashes and variables, because `bats -f` matches that text.
-faultline_written_name() {
-	local _number _line _pattern='^[[:blank:]]*@test[[:blank:]]+(.*[^[:blank:]])[[:blank:]]+\{'
-	# bats turns the line of a test into the first line of a function.
-	_number=$(shopt -s extdebug && declare -F -- "$BATS_TEST_NAME") || true
-	_number=${_number#* }
-	_line=$(command sed -n "${_number%% *}{s/\r//g;p;}" "$BATS_TEST_FILENAME" 2>/dev/null) || true
-	if [[ -n $_number && $_line =~ $_pattern ]]; then
-		_line=${BASH_REMATCH[1]#[\'\"]}
-		printf '%s\n' "${_line%[\'\"]}"
-	else
-		printf '%s\n' "$BATS_TEST_DESCRIPTION"
-	fi
-}
-
 # What is where, and what to do with it.
 faultline_tell_kept() {
-	local _filter
-	_filter=$(command sed 's/[][\().*+?^$|{}]/\\&/g' <<<"$(faultline_written_name)")
 	echo "faultline: kept in $_kept:"
-	command ls "$_kept" | command sed 's/^/  /'
+	command ls "$_kept" | command sed '/^index\.html$/d; s/^/  /'
 	echo 'faultline: to rerun the test with its seed, read the trace, and recheck the history:'
-	echo "  FAULTLINE_SEED=$faultline_seed bats -f $(faultline_quoted "^$_filter\$") $(faultline_quoted "$BATS_TEST_FILENAME")"
+	echo "  $(faultline_rerun_command)"
 	[ ! -e "$_kept/trace" ] || echo "  spacetime --text $(faultline_quoted "$_kept/trace")"
 	[ ! -e "$_kept/history" ] || echo "  lincheck <$(faultline_quoted "$_kept/history")"
 	[ -z "$_from" ] || echo "faultline: the diagram shows only the end of the trace, from $_from ms"
+	[ -z "$_shrunk" ] || printf '%s\n' "$_shrunk"
 	echo 'faultline: the last lines of standard error:'
 	faultline_all_last_words
+	[ ! -e "$_kept/$_page" ] || echo "faultline: the report is $_kept/$_page"
 }
 
 # For the shell.

@@ -81,10 +81,19 @@ faultline_end_load() {
 
 # assert_linearizable [OPTION...]: OPTIONs are lincheck's.  Ends the load.
 faultline_assert_linearizable() {
-	local _status=0 _judged=$faultline_dir/history
 	[ "${faultline_loads:-0}" -gt 0 ] || faultline_fail 'assert_linearizable: there was no load: call load_start first' || return 1
 	[ -z "$faultline_load_pid" ] || faultline_load_stop || return 1
-	faultline_whole_history >"$_judged"
+	faultline_whole_history >"$faultline_dir/history"
+	faultline_check_history "$@"
+}
+
+# faultline_check_history [OPTION...]
+faultline_check_history() {
+	local _status=0 _judged=$faultline_dir/history _option
+	faultline_lincheck_options=
+	for _option; do
+		faultline_lincheck_options+=" $(faultline_quoted "$_option")"
+	done
 	command grep -q '"type":"ok"' "$_judged" ||
 		faultline_fail "assert_linearizable: none of $(command grep -c '"invoke"' "$_judged") operations succeeded" || return 1
 	command "${faultline_tools}lincheck" --svg "$_judged.svg" "$@" <"$_judged" >"$faultline_dir/lincheck" 2>&1 || _status=$?

@@ -9,6 +9,7 @@
 # shellcheck disable=SC2034,SC2154 # suites read proxy_*; faultline.bash sets faultline_*
 
 faultline_proxy_pid=
+faultline_proxy_log=
 declare -p proxy_ports &>/dev/null || declare -gA proxy_ports=()
 
 # proxy_start NAME SERVER [LISTEN]
@@ -83,13 +84,22 @@ faultline_proxy_path() {
 	fi
 }
 
-# faultline_proxy_teardown STATUS: stops the proxies.  After a failure, it first prints their state.
+# faultline_proxy_teardown STATUS: stops the proxies.  After a failure, it first prints their state, and adds it to the evidence.
 faultline_proxy_teardown() {
+	if [[ -n $faultline_proxy_log && ($1 != 0 || -z ${BATS_TEST_COMPLETED:-}) ]]; then
+		[ -n "$faultline_dir$faultline_has_kept" ] || { faultline_seed=$faultline_proxy_seed && faultline_new_directory; } || true
+		faultline_proxy_state | command tee "${faultline_dir:-$BATS_TEST_TMPDIR}/proxies" >&2
+		[ -z "$faultline_dir" ] || command cp "$faultline_proxy_log" "$faultline_dir"
+	fi
 	[ -n "$faultline_proxy_pid" ] || return 0
-	if [[ $1 != 0 || -z ${BATS_TEST_COMPLETED:-} ]] && ! faultline_gone "$faultline_proxy_pid"; then
-		echo "faultline: the proxies (FAULTLINE_SEED=$faultline_proxy_seed), their active faults, and their log:"
-		{ faultline_proxy_net proxies && faultline_proxy_net faults; command tail -n 5 "$faultline_proxy_log"; } | command sed 's/^/  /'
-	fi >&2
 	# shellcheck disable=SC2119 # all proxies
 	faultline_proxy_stop || return 1
+}
+
+faultline_proxy_state() {
+	echo "faultline: the proxies (FAULTLINE_SEED=$faultline_proxy_seed), their active faults, and their log:"
+	{
+		[ -z "$faultline_proxy_pid" ] || faultline_gone "$faultline_proxy_pid" || { faultline_proxy_net proxies && faultline_proxy_net faults; }
+		command tail -n 5 "$faultline_proxy_log"
+	} | command sed 's/^/  /'
 }

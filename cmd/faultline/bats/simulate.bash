@@ -2,25 +2,31 @@
 
 faultline_settling=20   # seconds of calm, after which all have to agree
 
-# cluster_simulate [--load OPTIONS] SECONDS COUNT COMMAND [ARGUMENT...] [-- OPTION...]: OPTIONS are kvload's, in one word, each OPTION
-# is netfault's.
+# cluster_simulate [--load OPTIONS] [--seeds RANGE] SECONDS COUNT COMMAND [ARGUMENT...] [-- OPTION...]: OPTIONS are kvload's, in one
+# word, each OPTION is netfault's.
 cluster_simulate() {
-	local _load='' _dir='' _is_empty='' _words _options _nodes
+	local _load='' _dir='' _is_empty='' _words _options _nodes _mode _range='' _search=() _early=()
 	faultline_may_start cluster_simulate || return 1
-	if [ "${1:-}" = --load ] && [ $# -gt 1 ]; then
-		_load=$2
-		shift 2
-	fi
+	while [[ ${1:-} == --* ]]; do
+		case $1 in
+		--load) _load=${2:-} ;;
+		--seeds | --shrink | --jobs) _early+=("$1" "${2:-}") ;;
+		--keep-going | --seeds=* | --shrink=* | --jobs=*) _early+=("$1") && shift && continue ;;
+		*) break ;;
+		esac
+		shift 2 || break
+	done
 	[[ ${1:-} =~ ^[1-9][0-9]*$ && ${2:-} =~ ^[1-9][0-9]*$ ]] && faultline_take_words "${@:3}" ||
 		faultline_fail "usage: cluster_simulate [--load OPTIONS] SECONDS COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]" || return 1
-	faultline_new_directory || return 1
+	_options=("${_early[@]}" "${_options[@]}")
+	faultline_take_search_options && faultline_new_directory || return 1
 	# The load's options are rewritten as part of a shell command.
 	_options=("--exec=kvload $_load" "${_options[@]}")
 	faultline_whole_paths "$2"
 	_load=${_options[0]#--exec=kvload } _options=("${_options[@]:1}")
 	faultline_guard
 	faultline_take_seed "${_options[@]}"
-	faultline_run_simulation "$@" && faultline_assert_linearizable && faultline_agreed || return 1
+	faultline_simulate "$1" "$2" || return 1
 	command rm -rf "$faultline_dir"
 	faultline_dir=
 }
@@ -63,31 +69,69 @@ faultline_virtual_load() {
 	[[ " $_load " =~ [[:space:]]--(nodes|to|leader)[[:space:]=] ]] || printf ' --nodes %s' "$(command seq -s , -f n%.0f "$1")"
 }
 
-# One client is the load, the other asks all nodes in the end.  With -p, bash ignores the suite's exported functions.
-faultline_run_simulation() {
-	local _home='' _mode -
+# faultline_simulate SECONDS COUNT: runs one seed or a search.  After a failure, `faultline_failed_seeds` has the seeds to shrink.
+faultline_simulate() {
+	local -
 	set +T
-	_home=$(faultline_quoted "$faultline_dir")
 	faultline_choose_mode "$2"
 	[ -z "${BATS_INTERRUPTED:-}" ] || return 1
 	[ "$_mode" = --lockstep ] || _load="$(faultline_virtual_load "$2") $_load"
+	faultline_plan_search "$1" "$2"
+	if [ -n "$_range" ]; then
+		faultline_run_search || return 1
+		return 0
+	fi
+	faultline_run_simulation "$1" "$2" || return 1
+	faultline_failed_seeds=("$faultline_seed")
+	faultline_check_simulation && faultline_show_warnings "$faultline_dir/netfault.out"
+}
+
+# faultline_simulation_clients SECONDS COUNT HISTORY DIRECTORY: sets `_clients` to netfault's options.  One client is the load, the
+# other asks all nodes in the end.  With -p, bash ignores the suite's exported functions.
+faultline_simulation_clients() {
+	local _history _home _witness _defaults="--clients 5 --keys 5 --timeout 1s --time $1s"
+	_history=$(faultline_quoted "$3") _home=$(faultline_quoted "$4")
+	_witness="witness $(($1 + faultline_settling)) $_home/witness $_history $(command seq -s ' ' -f n%.0f "$2")"
+	_clients=(--client "load=exec $(faultline_quoted "${faultline_tools}kvload") --history $_history --output $_home/load.1.json $_defaults $_load"
+		--client "witness=exec bash -p $(faultline_quoted "$faultline_home/witness.bash") $_witness")
+}
+
+# faultline_run_simulation SECONDS COUNT
+faultline_run_simulation() {
+	local _clients
+	faultline_simulation_clients "$1" "$2" "$faultline_dir/history.1" "$faultline_dir"
 	faultline_loads=1
-	faultline_spawn /dev/null "$faultline_dir/netfault.log" "${faultline_tools}netfault" "$_mode" --seed "$faultline_seed" \
-		--trace "$faultline_dir/trace" --calm "$1s" -n "$2" \
-		--client "load=exec $(faultline_quoted "${faultline_tools}kvload") --history $_home/history.1 --output $_home/load.1.json \
-			--clients 5 --keys 5 --timeout 1s --time $1s $_load" \
-		--client "witness=exec bash -p $(faultline_quoted "$faultline_home/witness.bash") witness $(($1 + faultline_settling)) $_home/witness \
-			$_home/history.1 $(command seq -s ' ' -f n%.0f "$2")" "${_options[@]}" -- "${_words[@]}"
+	faultline_spawn "$faultline_dir/netfault.out" "$faultline_dir/netfault.log" "${faultline_tools}netfault" "$_mode" --seed "$faultline_seed" \
+		--trace "$faultline_dir/trace" --calm "$1s" -n "$2" "${_clients[@]}" "${_options[@]}" -- "${_words[@]}"
 	faultline_pid=$!
+	faultline_await_netfault || return 1
+	[[ $faultline_status == [01] ]] ||
+		faultline_fail "netfault exited with status $faultline_status:" "$(faultline_last_words netfault)" || return 1
+	[ ! -e "$faultline_dir/history.1" ] || faultline_whole_history >"$faultline_dir/history"
+}
+
+# Sets `faultline_status`.  Fails at an interrupt.
+faultline_await_netfault() {
 	until faultline_eventually faultline_gone "$faultline_pid"; do
 		[ -z "${BATS_INTERRUPTED:-}" ] || return 1
 	done
 	faultline_reap "$faultline_pid"
 	faultline_pid=
-	[[ $faultline_status == [01] ]] ||
-		faultline_fail "netfault exited with status $faultline_status:" "$(faultline_last_words netfault)" || return 1
-	[ -e "$faultline_dir/history.1" ] || faultline_fail 'kvload did not start:' "$(faultline_last_words load)" || return 1
-	[ -n "$faultline_restarts" ] || faultline_no_deaths
+}
+
+# faultline_show_warnings FILE: bats hides the output of a test that passes.
+faultline_show_warnings() {
+	command sed -n '/^  warning/s/^/# /p' "$1" 2>/dev/null >&3 || true
+}
+
+# Checks the run in `faultline_dir`.  The shrinker may cut off the witness, whose missing replies then prove nothing.
+faultline_check_simulation() {
+	[ -e "$faultline_dir/history" ] || faultline_fail 'kvload did not start:' "$(faultline_last_words load)" || return 1
+	[ -n "${faultline_restarts:-}" ] || faultline_no_deaths || return 1
+	faultline_check_history || return 1
+	[ -z "${faultline_is_search:-}" ] || command grep -qs '^end' "$faultline_dir/witness" ||
+		faultline_fail 'cluster_simulate: the run ended before the final reads: remove --until and --requests' || return 1
+	faultline_agreed
 }
 
 # The nodes that run in the end have applied the same, have the same keys, and a majority answers a read at each of them.

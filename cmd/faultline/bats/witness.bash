@@ -4,7 +4,8 @@
 #     witness.bash NAME SECONDS FILE HISTORY NODE...
 #
 # Of each it wants the status, a read that takes a majority, its keys, and stale reads of all keys of the history.  The file has a
-# line for each request: what is asked, and a tab; and another for the answer, with the message behind that.
+# line for each request: what is asked, and a tab; and another for the answer, with the message behind that.  The line `end` follows
+# unless netfault has cut the witness off.
 name=$1 seconds=$2 file=$3 history=$4
 shift 4
 wait=10                 # for answers
@@ -36,6 +37,11 @@ ask_nodes() {
 	done
 }
 
+finish() {
+	printf 'end\t\n' >>"$file"
+	exit 0
+}
+
 # hear LINE NODE...
 hear() {
 	[[ $1 =~ \"in_reply_to\":\ *([0-9]+) && -n ${asked[BASH_REMATCH[1] - 1]:-} ]] || return
@@ -52,19 +58,26 @@ hear() {
 if [ -z "${FAULTLINE_LOCKSTEP:-}" ]; then
 	sleep "$seconds"
 	ask_network
-	while ((left > 0)) && IFS= read -r -t $wait line; do hear "$line" "$@"; done
-	exit 0
+	while ((left > 0)); do
+		IFS= read -r -t $wait line
+		case $? in
+		0) hear "$line" "$@" ;;
+		1) exit 0 ;;
+		*) break ;;
+		esac
+	done
+	finish
 fi
 wake=$((seconds * 1000000000))
 while IFS= read -r line; do
 	now=${line#*:} now=${now%%,*}
 	if ((now >= wake)); then
-		[ ${#asked[@]} -eq 0 ] || exit 0
+		[ ${#asked[@]} -eq 0 ] || finish
 		ask_network
 		wake=$((now + wait * 1000000000))
 	else
 		hear "{${line#*,}" "$@"
 	fi
-	((${#asked[@]} == 0 || left > 0)) || exit 0
+	((${#asked[@]} == 0 || left > 0)) || finish
 	printf '{"src":"%s","dest":"net","body":{"type":"idle","wake":%d}}\n' "$name" $wake
 done

@@ -1,7 +1,8 @@
 /*
  * logs: see report.h. Shows each file of node-logs around the failure, and around the last fault before it.
  *
- * A line of such a file starts with the run's time in seconds, so the lines are in the order of time.
+ * A line of such a file starts with the run's time in seconds, so the lines are in the order of time.  A bats test may have
+ * only logs without times, of which the end is shown.
  */
 #include "cmd/netfault/report/report.h"
 #include "lib/base/path.h"
@@ -12,6 +13,7 @@
 #include <dirent.h>
 #include <math.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 enum { EXCERPTS_MAX = 12, SHOWN_LINE_BYTES = 300 };
 enum { MOMENT_FAULT, MOMENT_FAILURE, MOMENTS };
@@ -24,12 +26,25 @@ struct moment {
 	uint64_t line;                  /* how many lines of the current log precede it */
 };
 
+bool report_has_timed_logs(const struct report *r)
+{
+	char *path = path_of(r->directory, "node-logs");
+	const bool has = !r->test || !access(path, F_OK);
+
+	free(path);
+	return has;
+}
+
 static void find_moments(const struct report *r, struct moment moment[MOMENTS])
 {
 	double at_s = r->failure_ns ? (double)r->failure_ns / 1e9 : HUGE_VAL;
 
 	moment[MOMENT_FAILURE] = (struct moment){ r->failure_ns ? "the failure" : "the end of the run", at_s, 15, 5, 0 };
 	moment[MOMENT_FAULT] = (struct moment){ NULL, 0, 5, 15, 0 };
+	if (!report_has_timed_logs(r)) {
+		moment[MOMENT_FAILURE] = (struct moment){ "the end of the log", HUGE_VAL, 30, 0, 0 };
+		return;
+	}
 	for (size_t i = 0; i < r->bands.count; i++) {
 		const struct band *fault = &r->bands.band[i];
 
@@ -123,21 +138,21 @@ static void put_excerpt(FILE *page, FILE *log, const struct moment moment[MOMENT
 	free(text);
 }
 
-static void put_link(FILE *page, const char *directory, const char *name, uint64_t lines)
+static void put_link(FILE *page, const struct report *r, const char *name, uint64_t lines)
 {
-	fprintf(page, "<p><a href='%s/", directory);
-	for (const unsigned char *c = (const unsigned char *)name; *c; c++)
-		fprintf(page, isalnum(*c) || strchr(".-_", *c) ? "%c" : "%%%02X", *c);
-	fprintf(page, "'>%s/", directory);
-	svg_text(page, name, strlen(name));
-	fprintf(page, "</a> (%ju line%s)</p>\n", (uintmax_t)lines, lines == 1 ? "" : "s");
+	char *path = path_of(keep_name(r->directory, "node-logs").s, name);
+
+	fputs("<p>", page);
+	report_put_link(page, report_has_timed_logs(r) ? path : name);
+	fprintf(page, " (%ju line%s)</p>\n", (uintmax_t)lines, lines == 1 ? "" : "s");
+	free(path);
 }
 
 /* Links to the log, and shows an excerpt if one is `wanted`. Returns whether it has shown one. */
 static bool put_log(FILE *page, const struct report *r, const char *name, bool wanted)
 {
 	char *path = path_of("node-logs", name);
-	FILE *log = report_open(r, path);
+	FILE *log = report_open(r, report_has_timed_logs(r) ? path : name);
 	struct moment moment[MOMENTS];
 	uint64_t lines;
 
@@ -146,7 +161,7 @@ static bool put_log(FILE *page, const struct report *r, const char *name, bool w
 		return false;
 	find_moments(r, moment);
 	lines = locate_moments(log, moment);
-	put_link(page, keep_name(r->directory, "node-logs").s, name, lines);
+	put_link(page, r, name, lines);
 	if (wanted && lines)
 		put_excerpt(page, log, moment);
 	fclose(log);
@@ -179,17 +194,22 @@ static bool is_log_of(const char *name, const char *node)
 
 void report_logs(const struct report *r, FILE *page)
 {
-	char *directory = path_of(r->directory, "node-logs");
+	const bool timed = report_has_timed_logs(r);
+	char *directory = path_of(r->directory, timed ? "node-logs" : ".");
 	struct dirent **file = NULL;
 	int count = scandir(directory, &file, is_log, servers_first), excerpts = 0;
 
-	if (count > 0)
+	if (count > 0 && !timed)
+		fputs("<h2>Logs</h2>\n", page);
+	else if (count > 0)
 		fprintf(page, "<h2>Logs%s</h2>\n<p>Each line starts with its %s time in seconds.</p>\n",
 			r->failed ? " around the failure" : "", r->virtual_time ? "virtual" : "real");
 	for (int i = 0; i < count; i++) {
 		const char *name = file[i]->d_name;
+		/* A test's netfault.log repeats the lines of all nodes. */
+		const bool wanted = r->failed && (timed || !is_log_of(name, "netfault"));
 
-		excerpts += put_log(page, r, name, r->failed && (excerpts < EXCERPTS_MAX || is_log_of(name, r->node)));
+		excerpts += put_log(page, r, name, wanted && (excerpts < EXCERPTS_MAX || is_log_of(name, r->node)));
 		free(file[i]);
 	}
 	free(file);

@@ -51,6 +51,16 @@ void report_put_text(FILE *out, const char *before, const struct buf *text, cons
 	fputs(after, out);
 }
 
+void report_put_link(FILE *out, const char *path)
+{
+	fputs("<a href='", out);
+	for (const unsigned char *c = (const unsigned char *)path; *c; c++)
+		fprintf(out, isalnum(*c) || strchr(".-_/", *c) ? "%c" : "%%%02X", *c);
+	fputs("'>", out);
+	svg_text(out, path, strlen(path));
+	fputs("</a>", out);
+}
+
 static void put_diagram(FILE *out, const struct report *r, const char *name, const char *title)
 {
 	const struct keep_name file = report_name(r, name);
@@ -86,10 +96,16 @@ static bool shows_fault(const struct report *r)
 /* If spacetime cannot find an operation in the trace, the diagram starts 100 ms before the failure. */
 void report_draw(const struct report *r)
 {
-	static const char draw[] = "spacetime --pixels 2400 trace >\"$0\"";
+	const char *draw = r->test ? "spacetime --pixels 1400 --max-events 40 --types '!heartbeats' --title 'The failed test' trace >\"$0\"" :
+				     "spacetime --pixels 2400 trace >\"$0\"";
 	struct buf command = { 0 }, printed = { 0 };
 	uint64_t at_ns = shows_fault(r) ? (uint64_t)(r->bands.band[r->bands.count - 1].from_s * 1e9) : r->at_ns;
 
+	if (r->test && !at_ns)
+		at_ns = r->bands.end_ns;
+	if (r->spotlights.len && r->selection.len)
+		buf_printf(&command, "%s%.*s%.*s || ", draw, (int)r->spotlights.len, r->spotlights.at, (int)r->selection.len,
+			   r->selection.at);
 	if (r->spotlights.len)
 		buf_printf(&command, "%s%.*s || ", draw, (int)r->spotlights.len, r->spotlights.at);
 	buf_printf(&command, "%s --from %jums || rm -f \"$0\"%c", draw,
@@ -196,6 +212,39 @@ static void put_file_names(struct report *r)
 	buf_printf(&r->rows, "%s/\n", keep_name(r->directory, "node-logs").s);
 }
 
+/* The messages come first on the page of a test, whose reader has not seen a report on the terminal. */
+static void put_test_messages(FILE *out, const struct report *r)
+{
+	if (r->messages.len) {
+		report_put_text(out, "<h2>", &r->messages_title, "</h2>\n<p>Each line starts with the time of sending, in seconds.</p>\n");
+		report_put_text(out, "<pre class='log' id='messages'>", &r->messages, "</pre>\n");
+	}
+	put_diagram(out, r, "picture.svg", "Messages around the failure");
+}
+
+static void put_test_files(FILE *out, const struct report *r)
+{
+	struct listing files = { .count = 0 };
+
+	listing_add_entries(&files, r->directory, NULL);
+	fputs("<h2>Files</h2>\n<p>", out);
+	for (size_t i = 0; i < files.count; i++) {
+		struct stat st;
+
+		if (*files.path[i] == '.' || !listing_stat(r->directory, files.path[i], &st) || !S_ISREG(st.st_mode) ||
+		    !strcmp(files.path[i], "index.html"))
+			continue;
+		report_put_link(out, files.path[i]);
+		fputs("&emsp;\n", out);
+	}
+	for (char *const *link = r->links; *link; link++) {
+		report_put_link(out, *link);
+		fputs("&emsp;\n", out);
+	}
+	fputs("</p>\n", out);
+	listing_release(&files);
+}
+
 bool report_write(struct report *r, bool draw)
 {
 	const struct keep_name player = report_name(r, "player.html");
@@ -213,12 +262,16 @@ bool report_write(struct report *r, bool draw)
 	fputs(head, out);
 	report_put_text(out, "<title>", &r->verdict, "</title>\n");
 	report_put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
+	if (r->details.len)
+		report_put_text(out, "<pre id='details'>", &r->details, "</pre>\n");
 	report_put_text(out, "<pre style='text-indent:16ch hanging each-line'>", &r->rows, "");
 	report_put_text(out, "", &r->measurements, "");
 	fputs("</pre>\n", out);
 	if (r->earlier_losses.len)
 		report_put_text(out, "<details><summary>Earlier losses of data</summary><pre>", &r->earlier_losses,
 				"</pre></details>\n");
+	if (r->test)
+		put_test_messages(out, r);
 	/* A run that was interrupted or has no trace has no diagram either. */
 	if (r->failed && size_of(r, report_name(r, "picture.svg").s)) {
 		write_player(r, player.s);
@@ -233,8 +286,11 @@ bool report_write(struct report *r, bool draw)
 	}
 	report_logs(r, out);
 	put_diagram(out, r, "crash-point.svg", "Messages and flushes around the last crash point");
-	put_diagram(out, r, "picture.svg", r->at_ns ? "Messages around the failure" :
-		    shows_fault(r) ? "Messages around the last fault" : "The first messages");
+	if (r->test)
+		put_test_files(out, r);
+	else
+		put_diagram(out, r, "picture.svg", r->at_ns ? "Messages around the failure" :
+			    shows_fault(r) ? "Messages around the last fault" : "The first messages");
 	written = !fclose(out) && path_write(r->directory, report_name(r, "index.html").s, text, len);
 	free(text);
 	if (written)

@@ -1,5 +1,6 @@
 /* report: see report.h. Finds the contradiction, and writes the rows below the verdict. */
 #include "cmd/netfault/report/report.h"
+#include "cmd/netfault/report/messages.h"
 #include "lib/base/json/text.h"
 #include "lib/base/path.h"
 #include "lib/base/os/shell.h"
@@ -21,6 +22,10 @@ void report_release(struct report *r)
 	buf_release(&r->measurements);
 	buf_release(&r->earlier_losses);
 	buf_release(&r->spotlights);
+	buf_release(&r->details);
+	buf_release(&r->messages);
+	buf_release(&r->messages_title);
+	buf_release(&r->selection);
 	bands_release(&r->bands);
 }
 
@@ -79,7 +84,8 @@ struct keep_name report_name(const struct report *r, const char *name)
 /* A host's CLOCK_MONOTONIC starts at 1000 s. */
 struct report_history report_history(const struct report *r)
 {
-	return (struct report_history){ .file = report_open(r, "history"), .base_ns = r->hosts ? 1000000000000 : 0 };
+	return (struct report_history){ .file = report_open(r, "history"), .has_earlier_runs = r->test,
+					.base_ns = r->hosts ? 1000000000000 : r->base_ns };
 }
 
 bool report_next(struct report_history *h, uint64_t from)
@@ -93,7 +99,8 @@ bool report_next(struct report_history *h, uint64_t from)
 			continue;
 		wire_body(names, (struct wire_text){ h->text, strcspn(h->text, "\r\n") }, h->field);
 		if (wire_u64(&h->field[REPORT_PROCESS], &h->process) && wire_u64(&h->field[REPORT_TIME], &h->time_ns)) {
-			h->time_ns -= h->time_ns >= h->base_ns ? h->base_ns : 0;
+			if (h->time_ns >= h->base_ns || h->has_earlier_runs)
+				h->time_ns -= least(h->time_ns, h->base_ns);
 			return true;
 		}
 	}
@@ -253,7 +260,7 @@ static double explain_operation(struct report *r, const char *label, uint64_t li
 	struct report_history start = report_history(r);
 	struct report_history end = report_history(r);
 	struct buf *b = &r->rows, spotlight = { 0 };
-	char client[WIRE_NAME_BYTES_MAX + 1];
+	struct message request = { .sent_ns = 0 };
 	bool started = report_next(&start, line), culprit = line == r->culprit;
 	const double start_s = started ? (double)start.time_ns / 1e9 : HUGE_VAL;
 	uint64_t code;
@@ -261,6 +268,10 @@ static double explain_operation(struct report *r, const char *label, uint64_t li
 	while (report_next(&end, line + 1) && end.process != start.process)
 		;
 	buf_printf(b, FAILURE_ROW "client %ju", label, (uintmax_t)start.process);
+	if (started && r->test && messages_find_request(r, &start, &end, &request))
+		buf_printf(b, " = %s on %s", request.src, request.dest);
+	else if (started && wire_string(&start.field[REPORT_CLIENT], request.src, WIRE_NAME_BYTES_MAX))
+		request.sent_ns = (r->hosts && end.file ? end : start).time_ns;
 	put_value(b, " = ", start.field[REPORT_CLIENT]);
 	put_value(b, " on ", start.field[REPORT_NODE]);
 	buf_printf(b, end.file ? ", history lines %ju-%ju" : ", history line %ju", (uintmax_t)line,
@@ -274,10 +285,9 @@ static double explain_operation(struct report *r, const char *label, uint64_t li
 	report_list_faults(b, "; fault at its start: ", &r->bands, (double)start.time_ns / 1e9,
 			   nextafter((double)r->at_ns / 1e9, 0));
 	buf_putc(b, '\n');
-	if (started && wire_string(&start.field[REPORT_CLIENT], client, WIRE_NAME_BYTES_MAX)) {
-		buf_printf(&spotlight, "--spotlight=%s@%juns=%s%sclient %ju", client,
-			   (uintmax_t)(r->hosts && end.file ? end : start).time_ns, culprit ? anomaly_name(r) : "",
-			   culprit ? ", " : "", (uintmax_t)start.process);
+	if (*request.src) {
+		buf_printf(&spotlight, "--spotlight=%s@%juns=%s%sclient %ju", request.src, (uintmax_t)request.sent_ns,
+			   culprit ? anomaly_name(r) : "", culprit ? ", " : "", (uintmax_t)start.process);
 		/* spacetime cannot read the operation from packets. */
 		if (r->hosts) {
 			put_value(&spotlight, ": ", start.field[REPORT_F]);
@@ -357,7 +367,7 @@ void report_explain(struct report *r, const struct failure *f)
 	}
 	if (*node) {
 		buf_printf(&r->rows, FAILURE_ROW "%s", "involved", *f->dead ? f->message : node);
-		if (r->kept)
+		if (r->kept && report_has_timed_logs(r))
 			buf_printf(&r->rows, "; see %s/%s.log", keep_name(r->directory, "node-logs").s, node);
 		buf_putc(&r->rows, '\n');
 		buf_printf(&r->spotlights, " --spotlight=%s@%juns=%s", node,

@@ -34,6 +34,14 @@ struct report {
 	struct buf earlier_losses;      /* the lines about lost data that only the page shows */
 	struct buf spotlights;          /* options for spacetime, quoted for a shell */
 	struct bands bands;
+
+	/* Only the page of a bats test (test.h) has these. */
+	bool test;
+	uint64_t base_ns;               /* what the history's clock showed when the run started */
+	struct buf details;             /* the lines of the verdict after the first */
+	struct buf messages, messages_title;
+	struct buf selection;           /* further options for spacetime, quoted for a shell */
+	char *const *links;             /* relative paths; NULL ends them */
 };
 
 /*
@@ -77,6 +85,7 @@ struct report_history {
 	char *text;
 	size_t room;
 	uint64_t line, process, time_ns;
+	bool has_earlier_runs;          /* their events get the time 0 */
 	uint64_t base_ns;               /* what the clients' clocks showed when the run started */
 	struct wire_value field[REPORT_FIELDS];
 };
@@ -88,7 +97,11 @@ struct report_history report_history(const struct report *);
 bool report_next(struct report_history *, uint64_t from);
 /* Escapes text between two pieces of markup. Unlike svg_text, it keeps newlines and tabs. */
 void report_put_text(FILE *page, const char *before, const struct buf *text, const char *after);
-/* Links to the files of node-logs and, after a failure, shows an excerpt of each. */
+/* Writes a link to a relative path. */
+void report_put_link(FILE *page, const char *path);
+/* False for a test's run that has kept its logs as NAME.log, without times, instead of in node-logs. */
+bool report_has_timed_logs(const struct report *);
+/* Links to the logs and, after a failure, shows an excerpt of each. */
 void report_logs(const struct report *, FILE *page);
 /* Cuts a time to milliseconds, as the diagram does. */
 double report_seconds(double s);
