@@ -2,7 +2,7 @@
 # netfault --seeds: finds the first seed that fails, makes it small, and tells the command that repeats it.
 # bats file_tags=tool:netfault,tier:rest,unsanitized
 # inputs: kvload lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/beats.c tests/fixtures/nodes/echo.c
-# inputs: tests/fixtures/nodes/raft.py
+# inputs: tests/fixtures/nodes/raft.py tests/fixtures/nodes/replica.py
 
 load netfault
 
@@ -179,4 +179,15 @@ END
 	run -1 "${search[@]}" --plan - --shrink 0s --keep found -- raft-node --quiet <plan
 	assert_line --partial ' --plan found/plan '
 	grep -q pause found/plan
+}
+
+@test "a run that lincheck rejects is cut short, although every seed fails without faults" {
+	run --separate-stderr netfault --lockstep --seeds 1 --judge 'lincheck history' -n 2 --delay 50ms \
+		--client 'c1=kvload -s - --nodes n1,n2 --clients 3 --keys 1 --time 4s --history history' \
+		-- "$python" "$nodes/replica.py" stale </dev/null
+	assert_failure 1
+	assert_line --regexp '^  shrunk in [0-9]+ runs to 0 faults, [0-9]+ requests, 0\.[0-9]+ s '
+	again=${lines[-1]% stale *}
+	run bash -c "$again </dev/null"
+	assert_success
 }

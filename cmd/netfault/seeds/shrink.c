@@ -161,11 +161,20 @@ static struct recipe resized(const struct shrinker *s, const struct recipe *from
 	return r;
 }
 
+/* If every seed fails, there is no control.  An earlier --until is then still safe for an exit, and for lincheck's verdict. */
+static bool is_safe_cut(const struct shrinker *s, const char *option)
+{
+	const bool exits = s->verdict->failure.source == FAILURE_NODE && !has_own_judge(s);
+
+	return !strcmp(option, "until") && recipe_find(&s->base, "judge") && (exits || reaches_lincheck(s));
+}
+
 /* Changes the base and the control, and keeps the change if the run still fails. */
 static bool try_size(struct shrinker *s, const char *option, uint64_t number)
 {
 	struct recipe base = resized(s, &s->base, option, number), control = resized(s, &s->control, option, number);
-	bool fails = (s->controlled || !s->needs_control) && shrinker_holds(s, &base, s->needs_control ? &control : NULL);
+	const bool may_try = s->controlled || !s->needs_control || is_safe_cut(s, option);
+	bool fails = may_try && shrinker_holds(s, &base, s->controlled ? &control : NULL);
 
 	recipe_release(fails ? &s->base : &base);
 	recipe_release(fails ? &s->control : &control);
