@@ -3,7 +3,7 @@
 # bats file_tags=tool:faultline,tier:peers,slow
 # inputs: faultline kv kvload lincheck netfault raft-node simtime spacetime man/man7/faultline-bats.7
 # inputs: tests/fixtures/nodes/replica.py
-# shellcheck disable=SC2154 # suites.bash sets top, bin, page and text
+# shellcheck disable=SC2016,SC2154 # the inner suites expand variables; suites.bash sets top, bin, page and text
 
 load suites.bash
 
@@ -38,7 +38,7 @@ teardown() {
 	assert_regex "$text" 'faults +isolate n2 since'
 	assert_regex "$text" 'n1 > n2 [^}]*"value": 10[0-9]+}  LOST \(partition\)'
 	grep -q 'stale read, client 200000.: read' "${page%/*}/picture.svg"
-	assert [ "$(xmllint --xpath 'string(/*/@height)' "${page%/*}/picture.svg")" -le 1400 ]
+	assert [ "$(xmllint --xpath 'round(/*/@height)' "${page%/*}/picture.svg")" -le 1400 ]
 }
 
 @test "the page of diverged replicas lists the lost message of the differing key, and no other key" {
@@ -83,17 +83,20 @@ teardown() {
 @test "the heading is the test's own assertion and not a tolerated failure, and its markup stays text" {
 	suite own <<-'.'
 	@ test "own" {
-		cluster_start 1 raft-node
+		cluster_start 2 python3 replica.py
 		assert_linearizable || true
-		insist n1 '{"type":"write","key":"x","value":"<script>"}'
+		node_pause n2
+		tell n2 '{"type":"read","msg_id":1,"key":"early"}'
+		for _ in 1 2 3 4 5 6; do insist n1 '{"type":"write","key":"x","value":"<script>"}'; done
 		[ "<b>" = mine ]
 	}
 	.
 	suites own
 	assert_one_page
 	assert_heading '.*&lt;b&gt;.* = mine'
-	assert_regex "$text" 'test +own \(own.bats, line 6\)'
+	assert_regex "$text" 'test +own \(own.bats, line 8\)'
 	assert_regex "$text" '"value":"<script>"}  reply at'
+	assert_regex "$text" '"key":"early"}'
 	run -1 grep -e '<script' -e '<b>' "$page"
 }
 

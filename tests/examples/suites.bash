@@ -74,6 +74,7 @@ ended() {
 }
 
 # assert_one_page: the output names one index.html, whose links all work.  Sets `page` to its path, and `text` to its text.
+# shellcheck disable=SC2154 # run sets output
 assert_one_page() {
 	local link
 	assert_equal "$(grep -c 'index\.html' <<<"$output")" 1

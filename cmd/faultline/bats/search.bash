@@ -24,6 +24,7 @@ faultline_take_search_options() {
 		shift
 	done
 	_options=("${_others[@]}")
+	if [ -n "$_range" ]; then faultline_shrink_seconds=30; else faultline_shrink_seconds=10; fi
 	[[ -z $_range || " ${_options[*]} " != *\ --keep[\ =]* ]] ||
 		faultline_fail 'cluster_simulate: --seeds and --keep do not go together: set FAULTLINE_KEEP instead'
 }
@@ -97,7 +98,7 @@ faultline_check_search_run() {
 faultline_kind_of_failure() {
 	case $1 in
 	*'not linearizable'*) printf '%s\n' "${1##*$'\n'}" ;;
-	*'the nodes differ'*': no reply') echo 'a node does not reply' ;;
+	*'the nodes differ'*': no reply' | *'the nodes differ'*'"error"'*) echo 'a node does not serve a stale read' ;;
 	*'does not serve a read'*) echo 'a node does not serve a read' ;;
 	*) command sed 's/^faultline: //; s/^assert_linearizable: //; s/[,:].*//; s/[0-9]\+ //; q' <<<"$1" ;;
 	esac
@@ -109,7 +110,7 @@ faultline_kind_of_failure() {
 faultline_shrink_time() {
 	local _seconds=$((${BATS_TEST_TIMEOUT:-1000000} - SECONDS))
 	[[ -z ${BATS_INTERRUPTED:-}${BATS_TIMED_OUT:-} ]] && ((_seconds > 10)) || return 1
-	echo "${faultline_shrink:-$((_seconds / 4 < 30 ? _seconds / 4 : 30))s}"
+	echo "${faultline_shrink:-$((_seconds / 4 < faultline_shrink_seconds ? _seconds / 4 : faultline_shrink_seconds))s}"
 }
 
 # faultline_shrink_seed SEED: leaves the shrunk run in seed-SEED, and its message in the file `verdict` there.
@@ -118,6 +119,7 @@ faultline_shrink_seed() {
 	local _run=$faultline_dir/seeds/kept/seed-$1 _home=$faultline_dir/shrink-$1 _judge=$faultline_search_judge _before _after _time
 	_time=$(faultline_shrink_time) || return 1
 	[ -d "$_run" ] || _run=$faultline_dir
+	[ -e "$_run/history" ] || return 1
 	_before=$(faultline_message_of "$_run" /dev/null)
 	[[ $_before != 'faultline: '@(the history is not linearizable|a node exited unexpectedly):* ]] ||
 		_judge="$(faultline_quoted "${faultline_tools}lincheck") history"

@@ -75,13 +75,17 @@ static void copy_excerpt(char to[static MESSAGE_TEXT_BYTES], struct wire_text te
 	buf_release(&b);
 }
 
-static void take_reply(struct messages *all, const struct trace_event *e, struct wire_text body, uint64_t msg_id)
+static void take_reply(struct messages *all, const struct trace_event *e, const struct wire_line *line, uint64_t msg_id)
 {
 	for (size_t i = all->count; i--;) {
 		struct message *m = &all->message[i];
 
 		if (m->msg_id == msg_id && !*m->reply && wire_text_is(e->dest, m->src)) {
-			copy_excerpt(m->reply, body);
+			const uint64_t code = wire_line_number(WIRE_NAMES("code"), line);
+
+			m->unserved &= wire_text_is(line->type, "error") &&
+				       (code == WIRE_TIMEOUT || code == WIRE_UNAVAILABLE || code == WIRE_CRASH);
+			copy_excerpt(m->reply, line->body);
 			m->replied_ns = e->at;
 			return;
 		}
@@ -97,7 +101,7 @@ static void take_send(struct messages *all, const struct trace_event *e, const s
 	if (!e->message.p || wire_parse(&line, e->message.p, e->message.len))
 		return;
 	if (!is_node(nodes, e->dest) && wire_u64(&line.in_reply_to, &msg_id)) {
-		take_reply(all, e, line.body, msg_id);
+		take_reply(all, e, &line, msg_id);
 		return;
 	}
 	snprintf(m.src, sizeof(m.src), "%.*s", (int)e->src.len, e->src.p);
@@ -106,6 +110,7 @@ static void take_send(struct messages *all, const struct trace_event *e, const s
 	if (!is_selected(f, &m, &line))
 		return;
 	copy_excerpt(m.body, line.body);
+	m.unserved = m.is_request && m.msg_id && !wire_text_is(line.type, "status") && !wire_text_is(line.type, "list");
 	if (all->count == MESSAGES_MAX) {
 		all->count /= 2;
 		memcpy(all->message, all->message + all->count, all->count * sizeof(m));

@@ -18,6 +18,7 @@ struct message {
 	uint64_t seq, msg_id;
 	uint64_t sent_ns, delivered_ns, replied_ns;
 	bool is_request;                /* its sender is a client */
+	bool unserved;                  /* a request other than status or list, without a reply or with error 0, 11 or 13 */
 	bool delivered, duplicated;
 	bool overtaken;                 /* it arrived after a later one of the selected messages on its link */
 };

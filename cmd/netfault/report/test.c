@@ -136,14 +136,20 @@ static void list_key_of_contradiction(struct report *r)
 
 /* --- The last messages --- */
 
+/* Lists the last messages, and the last requests that were not served. */
 static void list_last(struct report *r, struct message_filter filter, size_t count)
 {
 	struct messages *all = messages_read(r, filter);
+	size_t unserved = 0;
 
-	for (size_t i = all->count - least(all->count, count); i < all->count; i++) {
+	for (size_t i = 0; i < all->count; i++)
+		unserved += all->message[i].unserved;
+	for (size_t i = 0; i < all->count; i++) {
 		const struct message *m = &all->message[i];
+		const bool is_last_unserved = m->unserved && --unserved < ACCIDENTS_LISTED;
 
-		messages_put(&r->messages, m);
+		if (is_last_unserved || i + count >= all->count)
+			messages_put(&r->messages, m);
 		if (filter.only_requests && i + LAST_MARKED >= all->count)
 			add_spotlight(r, m->src, m->sent_ns, "one of the last requests");
 	}
