@@ -63,6 +63,25 @@ teardown() {
 	grep -q 'the last write: write [^<]* 777' "${page%/*}/picture.svg"
 }
 
+@test "if nodes have applied different numbers of entries, the page finds a key that differs" {
+	suite lags <<-'.'
+	@ test "lags" {
+		cluster_start 3 raft-node
+		client put a 1
+		client put x 1
+		assert_converged
+		net isolate n3
+		cluster_wait_leader n1 n2
+		insist n1 '{"type":"write","key":"x","value":2}'
+		FAULTLINE_PATIENCE=3 assert_converged
+	}
+	.
+	suites lags
+	assert_one_page
+	assert_heading 'the nodes differ after 3 s: n1 has applied'
+	assert_regex "$text" 'The last writes to key "x"'
+}
+
 @test "the page of a timeout shows the exception of a node that has died, and the node's last input" {
 	suite dies <<-'.'
 	@ test "dies" {

@@ -53,13 +53,16 @@ repeat_without_bats() {
 	assert_equal "$(grep -c '^#   warning       too little was tested$' <<<"$output")" 2
 }
 
-@test "a search fails if the run ends before the final reads, or if the test's own judge fails" {
+@test "a search fails if the run ends before the final reads, for the test's own judge, and for gaps under --strict" {
 	suite bad <<-'.'
 	@ test "cut" {
 		cluster_simulate --seeds 1 1 1 raft-node -- --until 5s --shrink 0s
 	}
 	@ test "judge" {
 		cluster_simulate --seeds 1 1 1 raft-node -- --judge 'echo mine; false' --shrink 0s
+	}
+	@ test "gaps" {
+		cluster_simulate --seeds 1 1 1 raft-node -- --nemesis pause --every 1000s --strict --shrink 0s
 	}
 	@ test "range" {
 		cluster_simulate --seeds many 1 1 raft-node
@@ -69,6 +72,7 @@ repeat_without_bats() {
 	refute_line --regexp '^ok'
 	assert_line --partial 'faultline: cluster_simulate: the run ended before the final reads'
 	assert_line --partial 'faultline: seed 1 fails: mine; '
+	assert_line --partial 'the nemesis started no fault'
 	assert_line --partial "netfault: --seeds 'many'"
 	assert_nothing_left
 }

@@ -124,7 +124,8 @@ assert_converged() {
 	until faultline_agree "$_seconds" "${_nodes[@]}"; do
 		[ -z "${BATS_INTERRUPTED:-}" ] || return 1
 		((SECONDS < _end)) ||
-			faultline_fail "the nodes differ after $FAULTLINE_PATIENCE s: $faultline_difference" || return 1
+			faultline_fail "the nodes differ after $FAULTLINE_PATIENCE s: $faultline_difference" \
+				"$(faultline_key_difference faultline_keys_agree 1 "${_nodes[@]}")" || return 1
 		_seconds=$((_seconds * 2 < FAULTLINE_PATIENCE ? _seconds * 2 : FAULTLINE_PATIENCE))
 		command sleep 0.02
 	done
@@ -140,7 +141,19 @@ faultline_agree() {
 			faultline_send "list $_node" "$_node" '{"type":"list","prefix":"","limit":1,"stale":true}' || return 1
 	done
 	faultline_collect "$_seconds" faultline_all_answered || true
-	faultline_applied_the_same "$@" || return 1
+	faultline_applied_the_same "$@" && faultline_keys_agree "$_seconds" "$@"
+}
+
+# faultline_key_difference COMPARISON...: if the nodes have applied different numbers of entries, prints a key that differs.
+faultline_key_difference() {
+	local _compared=1
+	[[ $faultline_difference != *' has applied '* ]] || "$@" 2>/dev/null || printf '%s\n' "$faultline_difference"
+}
+
+# faultline_keys_agree SECONDS NODE...: needs their replies to `list`.
+faultline_keys_agree() {
+	local _seconds=$1
+	shift
 	if faultline_all_list "$@"; then
 		faultline_lists_are_equal "$@"
 	elif faultline_keys | command grep -q .; then

@@ -56,7 +56,9 @@ faultline_row() {
 
 # faultline_write_page DIRECTORY VERDICT ROWS COMMAND [LINK...]
 faultline_write_page() {
-	local _key='' _lincheck='' _rows _pattern='the nodes differ[^{]*(different keys or values:[^{]*\{[^}]*)?"key": *("([^"\]|\\.)*"|[0-9]+)'
+	local _key='' _lincheck='' _rows
+	# The key is in a request, or in the first line of a diff of [KEY,VALUE] pairs.
+	local _pattern='the nodes differ[^{[]*("key":|  [-+]\[)("([^"\]|\\.)*"|-?[0-9]+)'
 	[[ ! $2 =~ $_pattern ]] || _key=${BASH_REMATCH[2]}
 	[[ $2 != *'the history is not linearizable:'* ]] || _lincheck="${faultline_lincheck_options:-} history"
 	_rows=$(faultline_row test "$BATS_TEST_DESCRIPTION${_place:+ ($_place)}")$'\n'$3

@@ -67,6 +67,8 @@ faultline_run_search() {
 	command cp "$faultline_dir/seeds/errors" "$faultline_dir/netfault.log"
 	((faultline_status != 0)) || { faultline_show_warnings "$_out" && return 0; }
 	mapfile -t faultline_failed_seeds < <(command sed -n 's/^seed \([0-9]*\) fails: .*/\1/p' "$_out")
+	# With --strict, the search can fail as a whole.
+	[[ ${#faultline_failed_seeds[@]} -gt 0 || $faultline_status != 1 ]] || faultline_fail "$(<"$_out")" || return 1
 	[ ${#faultline_failed_seeds[@]} -gt 0 ] ||
 		faultline_fail "netfault exited with status $faultline_status:" "$(faultline_last_words netfault)" || return 1
 	faultline_seed=${faultline_failed_seeds[0]}

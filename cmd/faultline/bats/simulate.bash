@@ -147,7 +147,8 @@ faultline_agreed() {
 	done
 	mapfile -t _keys <"$faultline_dir/witness.keys"
 	faultline_applied_the_same "${_nodes[@]}" && faultline_answers_are_equal "${_nodes[@]}" && faultline_listed_the_same "${_nodes[@]}" ||
-		faultline_fail "the nodes differ, $faultline_settling s after the last fault: $faultline_difference"
+		faultline_fail "the nodes differ, $faultline_settling s after the last fault: $faultline_difference" \
+			"$(faultline_key_difference faultline_answers_are_equal "${_nodes[@]}")"
 }
 
 # Into `_nodes` and faultline_answers.
