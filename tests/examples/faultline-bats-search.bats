@@ -46,11 +46,13 @@ repeat_without_bats() {
 	@ test "both" {
 		cluster_simulate 1 1 raft-node
 		cluster_simulate --seeds 1 1 1 raft-node
+		cluster_simulate 1 1 raft-node -- --seed 1 --judge true --nemesis pause --every 1000s
 	}
 	.
 	suites FAULTLINE_BIN="$PWD/tools" warns
 	assert_all_passed
-	assert_equal "$(grep -c '^#   warning       too little was tested$' <<<"$output")" 2
+	assert_equal "$(grep -c '^#   warning       too little was tested$' <<<"$output")" 3
+	assert_line --partial '# netfault: warning: the nemesis started no fault'
 }
 
 @test "a search fails if the run ends before the final reads, for the test's own judge, and for gaps under --strict" {
@@ -63,6 +65,9 @@ repeat_without_bats() {
 	}
 	@ test "gaps" {
 		cluster_simulate --seeds 1 1 1 raft-node -- --nemesis pause --every 1000s --strict --shrink 0s
+	}
+	@ test "gaps of one seed" {
+		cluster_simulate 1 1 raft-node -- --seed 1 --nemesis pause --every 1000s --strict --shrink 0s
 	}
 	@ test "range" {
 		cluster_simulate --seeds many 1 1 raft-node

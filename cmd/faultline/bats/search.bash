@@ -6,7 +6,7 @@
 
 # Moves the options of the search from `_options` to `_range`, `_search` and the variables for the teardown.
 faultline_take_search_options() {
-	local _others=()
+	local _others=() IFS=' '
 	faultline_shrink='' faultline_search_jobs=()
 	set -- "${_options[@]}"
 	while [ $# -gt 0 ]; do

@@ -71,7 +71,7 @@ faultline_virtual_load() {
 
 # faultline_simulate SECONDS COUNT: runs one seed or a search.  After a failure, `faultline_failed_seeds` has the seeds to shrink.
 faultline_simulate() {
-	local -
+	local - IFS=$' \t\n'
 	set +T
 	faultline_choose_mode "$2"
 	[ -z "${BATS_INTERRUPTED:-}" ] || return 1
@@ -79,6 +79,11 @@ faultline_simulate() {
 	faultline_plan_search "$1" "$2"
 	if [ -n "$_range" ]; then
 		faultline_run_search || return 1
+		return 0
+	fi
+	# netfault finds gaps only in a history that is in the run's own directory.
+	if [[ " ${_options[*]} " == *[[:space:]]--strict[[:space:]]* ]]; then
+		FAULTLINE_SEED=$faultline_seed faultline_run_search || return 1
 		return 0
 	fi
 	faultline_run_simulation "$1" "$2" || return 1
@@ -121,7 +126,8 @@ faultline_await_netfault() {
 
 # faultline_show_warnings FILE: bats hides the output of a test that passes.
 faultline_show_warnings() {
-	command sed -n '/^  warning/s/^/# /p' "$1" 2>/dev/null >&3 || true
+	command sed -n '/^  warning\|^netfault: warning: \|^[0-9].* did not run /s/^/# /p' "$1" "$faultline_dir/netfault.log" \
+		2>/dev/null >&3 || true
 }
 
 # Checks the run in `faultline_dir`.  The shrinker may cut off the witness, whose missing replies then prove nothing.
