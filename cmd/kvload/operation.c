@@ -307,6 +307,14 @@ static bool is_answer(const struct load *l, const struct client *c, const struct
 	       a->msg_id + c->again >= c->msg_id && a->msg_id <= c->msg_id;
 }
 
+/* A request tests the node that it names, even if another one replies for that node.  But `dest` may be empty, or a group. */
+static bool is_chosen_by_network(const char *dest, const char *src)
+{
+	const size_t len = strlen(dest);
+
+	return len ? !strncmp(src, dest, len) && src[len] == '.' : strcmp(src, "net") != 0;
+}
+
 void operation_answer(struct load *l, const char *line, size_t len)
 {
 	struct answer a;
@@ -331,8 +339,7 @@ void operation_answer(struct load *l, const char *line, size_t len)
 		take_leader(l, line, len);
 		return;
 	}
-	/* A client that is assigned to a node tests that node, even if another one replies for it. */
-	if (l->options->transcript && strcmp(a.src, "net") != 0 && !(l->lanes && *c->node))
+	if (l->options->transcript && is_chosen_by_network(c->node, a.src))
 		operation_note_node(c, a.src);
 	/* It may have happened; what it has read we are not told. */
 	reads = c->op.kind == WORKLOAD_READ || workload_is_txn(c->op.kind);

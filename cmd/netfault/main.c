@@ -25,6 +25,7 @@
 #include "cmd/netfault/realtime/tls/tls.h"
 #include "cmd/netfault/realtime/tls_client.h"
 #include "cmd/netfault/report/test.h"
+#include "cmd/netfault/report/test_coverage.h"
 #include "cmd/netfault/sandbox/isolation.h"
 #include "cmd/netfault/seeds/seeds.h"
 #include "cmd/netfault/trial/trial.h"
@@ -410,6 +411,8 @@ int main(int argc, char **argv)
 		finish(crash_test_main(argc, argv));
 	if (!strcmp(argv[0], TEST_REPORT_NAME))
 		finish(test_report_main(argc, argv));
+	if (!strcmp(argv[0], TEST_COVERAGE_NAME))
+		finish(test_coverage_main(argc, argv));
 	failure_init();
 	parse(&setup, argc, argv);
 	failure_set_options(&setup.net.options);

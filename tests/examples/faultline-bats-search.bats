@@ -36,25 +36,6 @@ repeat_without_bats() {
 	assert_all_passed
 }
 
-@test "netfault's warnings about a passing search or run reach the user" {
-	mkdir tools
-	ln -s "$bin"/* tools
-	rm tools/netfault
-	printf '#!/bin/sh\necho "  warning       too little was tested"\nexec "%s" "$@"\n' "$bin/netfault" >tools/netfault
-	chmod +x tools/netfault
-	suite warns <<-'.'
-	@ test "both" {
-		cluster_simulate 1 1 raft-node
-		cluster_simulate --seeds 1 1 1 raft-node
-		cluster_simulate 1 1 raft-node -- --seed 1 --judge true --nemesis pause --every 1000s
-	}
-	.
-	suites FAULTLINE_BIN="$PWD/tools" warns
-	assert_all_passed
-	assert_equal "$(grep -c '^#   warning       too little was tested$' <<<"$output")" 3
-	assert_line --partial '# netfault: warning: the nemesis started no fault'
-}
-
 @test "a search fails if the run ends before the final reads, for the test's own judge, and for gaps under --strict" {
 	suite bad <<-'.'
 	@ test "cut" {

@@ -138,8 +138,8 @@ replicas() {
 	lincheck history
 }
 
-@test "a completion names the node that replied, or else the named node that got the request" {
-	for expected in '*:["n1",null]' 'n2:["n1","n2"]'; do
+@test "a completion names the node that got the request, or the one that replied for any node" {
+	for expected in '*:["n1",null]' 'n2:["n2","n2"]'; do
 		{
 			tick 0
 			answer 1 0 1 write_ok

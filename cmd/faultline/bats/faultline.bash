@@ -81,6 +81,8 @@ declare -gA faultline_asked=() faultline_answers=()
 . "$faultline_home/clients.bash"
 # shellcheck source=cmd/faultline/bats/copies.bash
 . "$faultline_home/copies.bash"
+# shellcheck source=cmd/faultline/bats/coverage.bash
+. "$faultline_home/coverage.bash"
 # shellcheck source=cmd/faultline/bats/crash.bash
 . "$faultline_home/crash.bash"
 # shellcheck source=cmd/faultline/bats/evidence.bash

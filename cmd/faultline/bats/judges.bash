@@ -11,8 +11,12 @@ load_start() {
 		[[ $_option != --@(ops|time)?(=*) ]] || _limit=()
 	done
 	faultline_whole_paths 0
+	faultline_spread_load "$@" || return 1
 	_number=$((++faultline_loads))
-	faultline_spawn "$faultline_dir/load.$_number.json" "$faultline_dir/load.$_number.log" "${faultline_tools}kvload" \
+	faultline_load_is_strict=0
+	! faultline_is_strict || faultline_load_is_strict=1
+	faultline_spawn "$faultline_dir/load.$_number.json" "$faultline_dir/load.$_number.log" \
+		env FAULTLINE_STRICT=$faultline_load_is_strict "${faultline_tools}kvload" \
 		--history "$faultline_dir/history.$_number" --clients 5 --keys 5 --seed $((faultline_seed + _number)) "${_limit[@]}" "${_options[@]}"
 	faultline_load_pid=$!
 	faultline_eventually faultline_load_began && [ -e "$faultline_dir/history.$_number" ] || faultline_load_stop
@@ -23,7 +27,7 @@ load_wait() {
 	local _size _from
 	faultline_here load_wait && faultline_loading load_wait || return 1
 	if [ $# -eq 0 ]; then
-		faultline_eventually faultline_gone "$faultline_load_pid" ||
+		faultline_await_load ||
 			faultline_fail "load_wait: the load is still running after $FAULTLINE_PATIENCE s" || return 1
 		faultline_load_stop || return 1
 		return 0
@@ -67,6 +71,10 @@ faultline_wrote_answers() {
 
 faultline_load_stop() {
 	faultline_here load_stop && faultline_loading load_stop || return 1
+	if ((faultline_load_is_strict)); then
+		command kill -USR1 "$faultline_load_pid" 2>/dev/null || true
+		faultline_await_load || true
+	fi
 	faultline_end_load
 	[[ $faultline_status == 0 || $faultline_status == 143 ]] || faultline_fail "kvload exited with status $faultline_status:" \
 		"$(command cat "$faultline_dir/load.$faultline_loads.log")"
@@ -84,7 +92,7 @@ faultline_assert_linearizable() {
 	[ "${faultline_loads:-0}" -gt 0 ] || faultline_fail 'assert_linearizable: there was no load: call load_start first' || return 1
 	[ -z "$faultline_load_pid" ] || faultline_load_stop || return 1
 	faultline_whole_history >"$faultline_dir/history"
-	faultline_check_history "$@"
+	faultline_check_history "$@" && faultline_check_coverage assert_linearizable
 }
 
 # faultline_check_history [OPTION...]
@@ -129,6 +137,9 @@ assert_converged() {
 		_seconds=$((_seconds * 2 < FAULTLINE_PATIENCE ? _seconds * 2 : FAULTLINE_PATIENCE))
 		command sleep 0.02
 	done
+	[[ $# -eq 0 && $faultline_loads -gt 0 ]] || return 0
+	faultline_whole_history >"$faultline_dir/history"
+	faultline_check_coverage assert_converged
 }
 
 # faultline_agree SECONDS NODE...: asks them, and compares; else `faultline_difference`.

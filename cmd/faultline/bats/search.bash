@@ -65,7 +65,7 @@ faultline_run_search() {
 	faultline_start_search seeds "$faultline_search_judge" --seeds "$faultline_seed" --shrink 0s "${faultline_search_jobs[@]}" "${_search[@]}" &&
 		faultline_await_netfault || return 1
 	command cp "$faultline_dir/seeds/errors" "$faultline_dir/netfault.log"
-	((faultline_status != 0)) || { faultline_show_warnings "$_out" && return 0; }
+	((faultline_status != 0)) || { faultline_show_account "$_out" && return 0; }
 	mapfile -t faultline_failed_seeds < <(command sed -n 's/^seed \([0-9]*\) fails: .*/\1/p' "$_out")
 	# With --strict, the search can fail as a whole.
 	[[ ${#faultline_failed_seeds[@]} -gt 0 || $faultline_status != 1 ]] || faultline_fail "$(<"$_out")" || return 1
@@ -81,6 +81,12 @@ faultline_run_search() {
 	# With --keep-going, the output starts with the table of causes.
 	command sed '/^$/Q; /^seed [0-9]* fails: /q' "$_out" >&2
 	faultline_check_search_run "$_out"
+}
+
+# faultline_show_account OUTPUT: repeats the account and the warnings of a search that has passed.
+faultline_show_account() {
+	command sed -En 's/^netfault: ([0-9]+ operations? succeeded|warning)/\1/p; s/^  warning +/warning: /p; / did not run /p' \
+		"$faultline_dir/netfault.log" "$1" | faultline_comment
 }
 
 # faultline_log_of DIRECTORY: prints the standard error of a search's run, without the judge's message.

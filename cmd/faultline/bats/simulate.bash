@@ -19,6 +19,7 @@ cluster_simulate() {
 	[[ ${1:-} =~ ^[1-9][0-9]*$ && ${2:-} =~ ^[1-9][0-9]*$ ]] && faultline_take_words "${@:3}" ||
 		faultline_fail "usage: cluster_simulate [--load OPTIONS] SECONDS COUNT COMMAND [ARGUMENT ...] [-- OPTION ...]" || return 1
 	_options=("${_early[@]}" "${_options[@]}")
+	! faultline_is_strict || _options+=(--strict)
 	faultline_take_search_options && faultline_new_directory || return 1
 	# The load's options are rewritten as part of a shell command.
 	_options=("--exec=kvload $_load" "${_options[@]}")
@@ -81,14 +82,14 @@ faultline_simulate() {
 		faultline_run_search || return 1
 		return 0
 	fi
-	# netfault finds gaps only in a history that is in the run's own directory.
+	# --strict needs the history in the run's own directory.
 	if [[ " ${_options[*]} " == *[[:space:]]--strict[[:space:]]* ]]; then
 		FAULTLINE_SEED=$faultline_seed faultline_run_search || return 1
 		return 0
 	fi
 	faultline_run_simulation "$1" "$2" || return 1
 	faultline_failed_seeds=("$faultline_seed")
-	faultline_check_simulation && faultline_show_warnings "$faultline_dir/netfault.out"
+	faultline_check_simulation && faultline_check_coverage cluster_simulate
 }
 
 # faultline_simulation_clients SECONDS COUNT HISTORY DIRECTORY: sets `_clients` to netfault's options.  One client is the load, the
@@ -122,12 +123,6 @@ faultline_await_netfault() {
 	done
 	faultline_reap "$faultline_pid"
 	faultline_pid=
-}
-
-# faultline_show_warnings FILE: bats hides the output of a test that passes.
-faultline_show_warnings() {
-	command sed -n '/^  warning\|^netfault: warning: \|^[0-9].* did not run /s/^/# /p' "$1" "$faultline_dir/netfault.log" \
-		2>/dev/null >&3 || true
 }
 
 # Checks the run in `faultline_dir`.  The shrinker may cut off the witness, whose missing replies then prove nothing.

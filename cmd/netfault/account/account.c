@@ -141,7 +141,13 @@ bool account_settle(struct account *a, bool with_chance_gaps, struct buf *warnin
 		return true;
 	failure_warn(FAILURE_GAP, "", "--strict: %s", a->gaps.at);
 	failure_narrow(a->gaps.at);
+	failure_record()->gap_line = a->gap_line;
 	return false;
+}
+
+uint64_t account_gap_line(const struct account *a)
+{
+	return a->gap_line;
 }
 
 void account_put(const struct account *a, struct buf *b)

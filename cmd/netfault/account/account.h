@@ -30,7 +30,7 @@ void account_add_bands(struct account *, const struct bands *);
 void account_add_contact(struct account *, uint64_t adapter, size_t node, bool is_reply, uint64_t at_ns);
 
 /* Reads a history, if it is a regular file.  Its clock showed `origin_ns` when the run started. */
-void account_read(struct account *, const char *path, int64_t origin_ns, uint64_t end_ns);
+void account_read(struct account *, const char *path, uint64_t origin_ns, uint64_t end_ns);
 /* Adds a gap that the caller has found, and that does not occur by chance. */
 void account_add_gap(struct account *, const char *text);
 
@@ -39,6 +39,8 @@ void account_add_gap(struct account *, const char *text);
  * search leaves its chance gaps to that search.  With --strict, a gap is recorded as the failure, and the result is false.
  */
 bool account_settle(struct account *, bool with_chance_gaps, struct buf *warnings);
+/* Returns the line of the history at which reads or writes began to fail for good, or 0. */
+uint64_t account_gap_line(const struct account *);
 /* Appends the line of a settled account. */
 void account_put(const struct account *, struct buf *);
 /* Appends the same as a JSON object. */

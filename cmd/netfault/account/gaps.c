@@ -29,6 +29,13 @@ static void add(struct account *a, enum weight weight, const char *fmt, ...)
 		coverage_add_chance_gap(a->coverage, text);
 }
 
+/* Call before adding the gap of a stall, so that the report can show where it began. */
+static void blame(struct account *a, const struct tally *stalled)
+{
+	if (!a->gaps.len)
+		a->gap_line = stalled->failing_line;
+}
+
 static bool has_stalled(const struct tally *t)
 {
 	return t->failures >= STALL_FAILURES && t->failing_until_ns - t->failing_from_ns >= STALL_NS;
@@ -82,27 +89,35 @@ static bool is_unconfirmed(const struct account_node *n)
 	return !works(&n->reads) && !is_unread(n) && !reads_stalled(n);
 }
 
-/* Writes the names of the nodes that must serve and pass the test.  Returns their number. */
-static size_t list(const struct account *a, node_test *test, struct buf *names)
+/* Writes the names of the nodes that must serve and pass the test.  Returns the first such node, or NULL. */
+static const struct account_node *list(const struct account *a, node_test *test, struct buf *names)
 {
+	const struct account_node *first = NULL;
 	size_t count = 0;
 
 	names->len = 0;
-	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++)
-		if (n->must_serve && test(n) && count++ < NAMES_MAX)
-			buf_printf(names, "%s%s", names->len ? ", " : "", n->name);
+	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++) {
+		if (!n->must_serve || !test(n) || count++ >= NAMES_MAX)
+			continue;
+		buf_printf(names, "%s%s", first ? ", " : "", n->name);
+		first = first ? first : n;
+	}
 	buf_printf(names, "%s%c", count > NAMES_MAX ? ", ..." : "", '\0');
-	return count;
+	return first;
 }
 
 /* A standby may refuse writes, but not in a system whose nodes all accepted them at the start. */
 static void check_writers(struct account *a, struct buf *names)
 {
+	const struct account_node *stalled = list(a, writes_stalled, names);
+
 	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++)
 		if (n->must_serve && !n->writes.succeeded_before)
 			return;
-	if (list(a, writes_stalled, names))
+	if (stalled) {
+		blame(a, &stalled->writes);
 		add(a, CERTAIN, "writes did not recover at %s, although other nodes accept them: look for the cause in the logs", names->at);
+	}
 	if (list(a, only_reads, names))
 		add(a, CHANCE, "no write succeeded at %s %s, although reads did: %s", names->at, when(a), remedy(a));
 }
@@ -123,6 +138,7 @@ static void check_writes(struct account *a, struct buf *names)
 	if (a->coverage->counts.writes_recovered) {
 		check_writers(a, names);
 	} else if (stalled) {
+		blame(a, stalled);
 		add(a, CERTAIN, "writes did not recover: all failed or timed out in the last %.1f s: look for the cause in the logs",
 		    (double)(stalled->failing_until_ns - stalled->failing_from_ns) / 1e9);
 	} else if (attempts) {
@@ -134,6 +150,7 @@ static void check_writes(struct account *a, struct buf *names)
 
 static void check_reads(struct account *a, struct buf *names)
 {
+	const struct account_node *stalled;
 	uint64_t attempts = 0;
 	size_t missing = 0;
 
@@ -150,9 +167,12 @@ static void check_reads(struct account *a, struct buf *names)
 		add(a, CHANCE, "the history does not show which nodes served: add the field \"node\" to its lines");
 		return;
 	}
-	if (list(a, reads_stalled, names))
+	stalled = list(a, reads_stalled, names);
+	if (stalled) {
+		blame(a, &stalled->reads);
 		add(a, CERTAIN, "reads at %s kept failing until the end: look for the cause in the logs, "
 		    "or name the nodes that must serve in --members", names->at);
+	}
 	if (list(a, is_unread, names))
 		add(a, CHANCE, "no read succeeded at %s, so not every replica was checked: spread the clients over the nodes, "
 		    "or name the nodes that must serve in --members", names->at);

@@ -20,15 +20,16 @@ struct operation {
 	unsigned effect;
 	uint64_t adapter;               /* as in account_add_contact */
 	size_t node;                    /* that a line names; or the number of nodes */
+	uint64_t line;                  /* of its invocation */
 	struct moment start;
 	struct element_request request;
 };
 
 struct reader {
 	struct account *account;
-	int64_t origin_ns;
+	uint64_t origin_ns;
 	uint64_t end_ns;
-	uint64_t offset;                /* of the current line */
+	uint64_t line, offset;          /* the number of the current line, and its position */
 	struct wire_value field[FIELDS];
 	struct memory memory;
 	struct numbering processes;
@@ -48,7 +49,7 @@ static struct moment date(const struct reader *r)
 	uint64_t at_ns;
 	size_t changes;
 
-	if (wire_u64(&r->field[TIME], &at_ns) && (at_ns -= (uint64_t)r->origin_ns) / 2 <= r->end_ns)
+	if (wire_u64(&r->field[TIME], &at_ns) && (at_ns -= r->origin_ns) / 2 <= r->end_ns)
 		return (struct moment){ account_changes_until(a, at_ns), at_ns, at_ns };
 	changes = LOWER_BOUND(a->change, 0, a->changes, history_bytes, r->offset + 1);
 	return (struct moment){
@@ -87,6 +88,8 @@ static void count_in_tally(const struct account *a, struct tally *t, const struc
 		t->succeeded_ns = end.earliest_ns;
 		t->failures = 0;
 	} else if (follows_faults(a, op->start) && op->start.latest_ns >= t->succeeded_ns) {
+		if (!t->failures)
+			t->failing_line = op->line;
 		t->failing_from_ns = t->failures++ ? least(t->failing_from_ns, op->start.latest_ns) : op->start.latest_ns;
 		t->failing_until_ns = later(end.earliest_ns, t->failing_from_ns);
 	}
@@ -137,7 +140,7 @@ static void invoke(const struct reader *r, struct operation *op, struct moment a
 
 	*op = (struct operation){
 		.is_pending = true, .effect = effect_of(text_of(&field[F]), field[VALUE].kind ? field[VALUE].json : wire_text_of("")),
-		.node = find_node(r, r->account->nodes), .start = at,
+		.node = find_node(r, r->account->nodes), .line = r->line, .start = at,
 		.request = elements_invoke(&r->account->elements, &field[F], &field[KEY], &field[VALUE]),
 	};
 	op->may_change = op->effect & EFFECT_WRITE || op->request.kind == ELEMENT_DEQUEUE;
@@ -184,6 +187,7 @@ static void read_line(struct reader *r, struct wire_text line)
 	struct moment at;
 	bool is_invocation;
 
+	r->line++;
 	/* A workload's history is netfault's own. */
 	if (!a->options->cluster.workload && (*line.p != '{' || !wire_alone(line.p, line.len, &error).kind))
 		return;
@@ -211,7 +215,7 @@ static void read_line(struct reader *r, struct wire_text line)
 		complete(r, op, at);
 }
 
-void account_read(struct account *a, const char *path, int64_t origin_ns, uint64_t end_ns)
+void account_read(struct account *a, const char *path, uint64_t origin_ns, uint64_t end_ns)
 {
 	struct reader r = { .account = a, .origin_ns = origin_ns, .end_ns = end_ns };
 	struct stat st;

@@ -15,6 +15,7 @@ struct tally {
 	uint64_t succeeded_ns;          /* the last success */
 	/* The failures that started after that success and after the last fault: */
 	uint64_t failures, failing_from_ns, failing_until_ns;
+	uint64_t failing_line;          /* of the history: the invocation of the first one */
 };
 
 struct account_node {
@@ -51,6 +52,7 @@ struct account {
 	struct recovery recovery;
 
 	struct buf gaps;                /* those that do not occur by chance; each is followed by a NUL */
+	uint64_t gap_line;              /* the failing_line behind the first of them, or 0 */
 };
 
 /* Returns the number of changes up to this time. */

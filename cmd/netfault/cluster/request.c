@@ -90,6 +90,8 @@ static void reply_ok(struct requests *r, struct wire_text type, struct wire_text
 	if (warning)
 		message_put_string(line, ",\"warning\":", warning);
 	if (wire_text_is(type, "nodes")) {
+		/* The bats library reads the trace after this reply. */
+		network_flush(r->network);
 		put_names(line, r, false);
 		put_names(line, r, true);
 	} else if (wire_text_is(type, "exits")) {

@@ -42,6 +42,7 @@ struct failure {
 	off_t log_bytes;                /* the size of stderr before the message */
 	uint64_t at_ns;                 /* the run's time at which the failure was complete; 0: unknown */
 	uint64_t ready_ns;              /* the run's time at which --ready succeeded, or 0 */
+	uint64_t gap_line;              /* of the history: the first operation that did not recover; or 0 */
 	char dead[FAILURE_NAME_BYTES], error[FAILURE_ERROR_BYTES];      /* the process that died, and its error */
 	char rows[4 * PIPE_BUF];        /* the lines that explain a workload's failure, or the warnings of its pass;
 					   with FAILURE_INPUT, the logs of a cluster that was never ready */

@@ -213,6 +213,15 @@ static inline uint64_t net_planned_end(const struct net_options *o)
 	return o->virtual_time.stop && previous_ns != FAULT_NEVER ? previous_ns : o->until_ns;
 }
 
+/* Under simtime, CLOCK_MONOTONIC shows this at the start of a run. */
+#define NET_SIMTIME_START_NS UINT64_C(1000000000000)
+
+/* Returns what the clock of the history shows at the start of a run in virtual time. */
+static inline uint64_t net_history_start_ns(const struct net_options *o, bool has_workload)
+{
+	return o->virtual_time.simtime && !has_workload ? NET_SIMTIME_START_NS : 0;
+}
+
 static inline uint64_t least(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;

@@ -81,11 +81,10 @@ struct keep_name report_name(const struct report *r, const char *name)
 	return keep_alternative(name, number);
 }
 
-/* A host's CLOCK_MONOTONIC starts at 1000 s. */
 struct report_history report_history(const struct report *r)
 {
 	return (struct report_history){ .file = report_open(r, "history"), .has_earlier_runs = r->test,
-					.base_ns = r->hosts ? 1000000000000 : r->base_ns };
+					.base_ns = r->base_ns };
 }
 
 bool report_next(struct report_history *h, uint64_t from)
@@ -336,11 +335,23 @@ static void explain_actions(struct report *r, uint64_t until_ns)
 		explain_action(r, i ? "" : "actions", line[i % ACTIONS_NAMED]);
 }
 
+static void blame_operation(struct report *r, uint64_t line)
+{
+	struct report_history h = report_history(r);
+
+	if (report_next(&h, line)) {
+		snprintf(r->anomaly, sizeof(r->anomaly), "no recovery");
+		r->culprit = r->line[0] = line;
+		r->at_ns = h.time_ns;
+	}
+	(void)report_next(&h, UINT64_MAX);
+}
+
 void report_explain(struct report *r, const struct failure *f)
 {
 	char *trace = path_of(r->directory, "trace"), why[BANDS_WHY_BYTES];
 	const char *node = *f->dead ? f->dead : r->node;
-	bool data, dated = r->at_ns || *f->dead;
+	bool data, dated;
 	double at_s, involved_s = HUGE_VAL;
 
 	if (bands_read(&r->bands, trace, NULL, 0, why, &data) && (data || r->bands.end_ns))
@@ -352,6 +363,9 @@ void report_explain(struct report *r, const struct failure *f)
 		r->bands.end_ns = h.time_ns;
 	if (!r->failed)
 		return;
+	if (f->gap_line)
+		blame_operation(r, f->gap_line);
+	dated = r->at_ns || *f->dead;
 	at_s = (double)(dated ? r->at_ns : r->bands.end_ns) / 1e9;
 	buf_printf(&r->rows, FAILURE_ROW "%s at %.3f s of %s time\n", "failure",
 		   *r->anomaly ? anomaly_name(r) : dated ? "detected" : "detected when the run ended",

@@ -20,6 +20,7 @@ struct report {
 	const char *directory, *kept;   /* where the files are, and where the user will find them (or NULL) */
 	struct listing originals;       /* the run's own files in `directory`, which the report must not replace */
 	bool failed, virtual_time, hosts;
+	uint64_t base_ns;               /* what the history's clock showed when the run started */
 	char anomaly[REPORT_TEXT_BYTES];        /* empty: unknown */
 	char common_name[REPORT_TEXT_BYTES];    /* such as "write skew" for G2; empty: it has no other name */
 	uint64_t at_ns;                 /* when the failure was complete; 0: unknown */
@@ -37,7 +38,6 @@ struct report {
 
 	/* Only the page of a bats test (test.h) has these. */
 	bool test;
-	uint64_t base_ns;               /* what the history's clock showed when the run started */
 	struct buf details;             /* the lines of the verdict after the first */
 	struct buf messages, messages_title;
 	struct buf selection;           /* further options for spacetime, quoted for a shell */

@@ -1,6 +1,7 @@
 /* test: see test.h.  Finds what the failure is about: a contradiction, a key, a node's exit, or else the last requests. */
 #include "cmd/netfault/report/test.h"
 #include "cmd/netfault/report/messages.h"
+#include "cmd/netfault/report/test_coverage.h"
 #include "lib/base/path.h"
 #include "lib/format/trace/trace.h"
 
@@ -8,8 +9,6 @@
 
 enum { DIRECTORY = 1, VERDICT, ROWS, COMMAND, KEY, LINCHECK, LINKS };
 enum { WRITES_LISTED = 2, ACCIDENTS_LISTED = 3, LINES_LISTED = 20, REQUESTS_LISTED = 6, INPUTS_LISTED = 15, LAST_MARKED = 3 };
-
-static const uint64_t SIMTIME_START_NS = 1000000000000;
 
 /* Finds the kind of time, the end of the trace, and the first node that exited without an injected fault. */
 static uint64_t survey_trace(struct report *r, struct failure *f)
@@ -45,12 +44,20 @@ static void align_history(struct report *r, uint64_t end_ns)
 		last_ns = h.time_ns;
 	}
 	if (r->virtual_time) {
-		r->base_ns = first_ns >= SIMTIME_START_NS ? SIMTIME_START_NS : 0;
+		r->base_ns = first_ns >= NET_SIMTIME_START_NS ? NET_SIMTIME_START_NS : 0;
 	} else if (last_ns && !messages_align(r)) {
 		r->base_ns = last_ns - least(last_ns, end_ns);
 		buf_printf(&r->rows, FAILURE_ROW "the times of operations are estimates, because the trace does not have the load's requests\n",
 			   "warning");
 	}
+}
+
+uint64_t test_align(struct report *r, struct failure *f)
+{
+	const uint64_t end_ns = survey_trace(r, f);
+
+	align_history(r, end_ns);
+	return end_ns;
 }
 
 static void add_spotlight(struct report *r, const char *name, uint64_t at_ns, const char *label)
@@ -195,8 +202,7 @@ enum exit_status test_report_main(int argc, char **argv)
 		die(EXIT_USAGE, "'" TEST_REPORT_NAME "' is internal to faultline-bats(7)");
 	r.directory = r.kept = argv[DIRECTORY];
 	take_arguments(&r, argv);
-	end_ns = survey_trace(&r, &f);
-	align_history(&r, end_ns);
+	end_ns = test_align(&r, &f);
 	if (*argv[LINCHECK])
 		report_contradiction(&r, argv[LINCHECK], &why);
 	/* With --restart, a node may exit long before the failure. */
@@ -204,6 +210,8 @@ enum exit_status test_report_main(int argc, char **argv)
 		*f.dead = '\0';
 	else if (*f.dead)
 		r.at_ns = f.at_ns;
+	else
+		f.gap_line = test_coverage_gap_line(&r, end_ns);
 	list_messages(&r, &f, argv[KEY]);
 	if (end_ns)
 		report_explain(&r, &f);

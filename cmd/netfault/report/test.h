@@ -11,9 +11,12 @@
 #define REPORT_TEST_H
 
 #include "lib/base/err.h"
+#include "cmd/netfault/report/report.h"
 
 #define TEST_REPORT_NAME "faultline report"
 
 enum exit_status test_report_main(int argc, char **argv);
+/* Sets the report's `base_ns`, and notes the first node that exited by itself.  Returns the end of the trace. */
+uint64_t test_align(struct report *, struct failure *);
 
 #endif

@@ -234,7 +234,7 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	const bool keeps = !keeps_nothing(o, r);
 	char *directory = make_directory(o, r);
 	struct report page = { .directory = directory, .kept = directory, .failed = true, .virtual_time = true,
-			       .hosts = o->virtual_time.hosts };
+			       .hosts = o->virtual_time.hosts, .base_ns = net_history_start_ns(o, recipe_find(r, "workload")) };
 	struct verdict kept = { .status = 0 }, *v = &kept;
 	struct run_inputs inputs;
 	bool has_files, complete;

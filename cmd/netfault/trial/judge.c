@@ -247,7 +247,7 @@ static bool write_report(const struct net_options *o, const char *stage, const s
 	const struct failure *f = failure_record();
 	struct report r = {
 		.directory = stage, .kept = o->trial.keep, .failed = failed, .virtual_time = true, .hosts = o->virtual_time.hosts,
-		.at_ns = failed ? f->at_ns : 0, .unrepeatable = f->unrepeatable,
+		.base_ns = net_history_start_ns(o, false), .at_ns = failed ? f->at_ns : 0, .unrepeatable = f->unrepeatable,
 	};
 	bool written;
 

@@ -10,9 +10,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* The value of CLOCK_MONOTONIC under simtime at the start of a run. */
-static const int64_t MONOTONIC_START_NS = 1000000000000;
-
 /* --- During the run --- */
 
 static const char *history_path(void)
@@ -157,6 +154,5 @@ void census_read_history(const struct run *run)
 {
 	const struct net_options *o = run->options;
 
-	account_read(o->trial.account, history_path(), o->virtual_time.simtime && !o->cluster.workload ? MONOTONIC_START_NS : 0,
-		     run->now_ns);
+	account_read(o->trial.account, history_path(), net_history_start_ns(o, o->cluster.workload), run->now_ns);
 }

@@ -1,0 +1,112 @@
+#!/usr/bin/env bats
+# faultline-bats(7): the account of a test that passes, and FAULTLINE_STRICT.
+# bats file_tags=tool:faultline,tier:peers,slow
+# inputs: faultline kv kvload lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/planted.py
+# shellcheck disable=SC2016,SC2154 # the inner suites expand variables; suites.bash sets top, page and text
+
+load suites.bash
+
+setup() {
+	suites_setup
+	cp "$top/tests/fixtures/nodes/planted.py" .
+}
+
+teardown() {
+	suites_teardown
+}
+
+# partition_suite BUG: a load through a partition, in real time.
+partition_suite() {
+	suite partition <<-.
+	@ test "partition" {
+		cluster_start 3 ./planted.py node $1
+		load_start --mix read,write --rate 500 --timeout 10m
+		load_wait 50
+		net partition n1,n2 / n3
+		net heal
+		load_wait 50
+		assert_linearizable
+	}
+	.
+}
+
+@test "unconnected stores pass with a warning about the unread nodes, and fail in a strict test" {
+	partition_suite unconnected
+	suites partition
+	assert_all_passed
+	assert_line --regexp '^# faultline: [0-9]+ operations succeeded: .* after 1 fault; reads/writes: .* 0/0'
+	assert_line --regexp '^# faultline: warning: no read succeeded at n., n., so .*spread the clients'
+	suites FAULTLINE_STRICT=1 partition
+	assert_failure
+	assert_one_page
+	assert_heading 'the history is not linearizable'
+}
+
+@test "a strict test of a correct store spreads its load, and prints one line" {
+	suite correct <<-'.'
+	FAULTLINE_STRICT=1
+	@ test "correct" {
+		cluster_start 3 raft-node
+		cluster_wait_leader
+		load_start --rate 200
+		load_wait 100
+		node_crash "$leader"
+		node_restart "$leader"
+		assert_linearizable
+		assert_converged
+		jq -se 'map(select(.type == "ok" and (.final or .probe | not)).node) | unique == ["n1", "n2", "n3"]' "$cluster_dir/../history"
+	}
+	.
+	suites correct
+	assert_all_passed
+	assert_equal "$(grep -c '^#' <<<"$output")" 1
+	assert_line --regexp '^# faultline: .* after 1 fault; .*writes succeeded and each node served; .*; no gaps$'
+}
+
+@test "a strict test keeps the nodes that it has chosen, and fails if a fault is still in force" {
+	suite chosen <<-'.'
+	@ test "chosen" {
+		cluster_start 2 ./planted.py node none
+		FAULTLINE_STRICT=1
+		load_start --mix read,write --to n2 --ops 40
+		net link 'n1>n2' delay=1ms
+		load_wait
+		load_start --mix read,write --to n2 --ops 40
+		load_wait
+		assert_linearizable
+	}
+	.
+	suites chosen
+	assert_one_page
+	assert_heading 'assert_linearizable: no write succeeded after the last fault, .*end the faults before the load ends'
+	run -0 jq -sc 'map(select(.type == "ok" and (.final or .probe | not)).node) | unique' "${page%/*}/history"
+	assert_output '["n2"]'
+}
+
+@test "a simulation and a search print their accounts and warnings" {
+	suite simulated <<-'.'
+	@ test "both" {
+		cluster_simulate 1 1 raft-node -- --nemesis pause --every 1000s
+		cluster_simulate --seeds 1-2 1 1 raft-node -- --nemesis pause --every 1000s
+	}
+	.
+	suites simulated
+	assert_all_passed
+	assert_equal "$(grep -c '^# faultline: [0-9]* operations succeeded: .* 0 faults; reads/writes: n1 [1-9]' <<<"$output")" 2
+	assert_equal "$(grep -c '^# faultline: warning: .*the nemesis started no fault' <<<"$output")" 2
+}
+
+@test "a strict simulation fails for a store that does not recover, and its page shows the first failed write" {
+	echo '{"at":"500ms","type":"kill","node":"n1","for":"100ms"}' >plan
+	suite stuck <<-'.'
+	@ test "stuck" {
+		cluster_simulate --load '--mix read,write --think 200ms' --shrink 0s 1 1 ./planted.py node "$BUG" -- --virtual --plan plan
+	}
+	.
+	suites FAULTLINE_STRICT=1 BUG=none stuck
+	assert_all_passed
+	suites FAULTLINE_STRICT=1 BUG=read-only stuck
+	assert_one_page
+	assert_heading '.*writes did not recover'
+	assert_regex "$text" 'involved +client [0-9]+ [^:]*: write key [^>]*> fail 11'
+}
