@@ -51,6 +51,7 @@ struct load_options {
 	uint64_t epoch_ns;              /* the wall clock less the monotonic clock, for stamps; 0: requests have none */
 	uint64_t session_nonce;         /* 0: sessions are called as the seed alone has it */
 	const char *nodes[LOAD_NODES_MAX];      /* dest of a request is drawn from them */
+	bool pins;                      /* each client keeps one of those nodes instead */
 	size_t node_count;              /* 0: the leader, asked for by `status` */
 	const char *name;               /* of clients, a number behind it; NULL: drawn from the seed */
 	bool lockstep;

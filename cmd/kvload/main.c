@@ -30,6 +30,7 @@ static const struct opt options[] = {
 	  "(default $FAULTLINE_SERVER)", OPT_TEXT, NULL, "Server" },
 	{ LOAD_OPT_TO, "to", "NODE", "send requests to NODE (default *: any node)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_NODES, "nodes", "LIST", "send each request to a random node of LIST", OPT_LIST, NULL, NULL },
+	{ LOAD_OPT_PIN, "pin", NULL, "keep each client at one node of --nodes", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_LEADER, "leader", NULL, "find the leader and send requests to it", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_TIMEOUT, "timeout", "T", "wait T for a reply or connection (default 5s)", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_RETRY, "retry", "T", "retry T after error 11 (default 5ms)", OPT_TEXT, NULL, NULL },

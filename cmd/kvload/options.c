@@ -179,7 +179,7 @@ static void take(struct load_setup *s, int id, const struct opt_state *o)
 	struct load_options *l = &s->load;
 	struct workload_options *w = &l->workload;
 
-	if (id == 's' || id == LOAD_OPT_TO || id == LOAD_OPT_NODES || id == LOAD_OPT_LEADER ||
+	if (id == 's' || id == LOAD_OPT_TO || id == LOAD_OPT_NODES || id == LOAD_OPT_PIN || id == LOAD_OPT_LEADER ||
 	    id == LOAD_OPT_RETRY || id == LOAD_OPT_SESSIONS || id == LOAD_OPT_RESEND ||
 	    id == LOAD_OPT_VALUE_BYTES || id == LOAD_OPT_NAME || id == LOAD_OPT_PLOT_TRACE || id == LOAD_OPT_REDRAW)
 		s->not_exec = opt_name(o->tool, id);
@@ -192,6 +192,7 @@ static void take(struct load_setup *s, int id, const struct opt_state *o)
 	case 'o': s->output = o->argument; break;
 	case LOAD_OPT_TO: s->to = o->argument; check_name(o, s->to, WIRE_NAME_BYTES_MAX); break;
 	case LOAD_OPT_NODES: take_nodes(s, o); break;
+	case LOAD_OPT_PIN: l->pins = true; break;
 	case LOAD_OPT_LEADER: s->leader = true; break;
 	case LOAD_OPT_TIMEOUT: l->timeout_ns = duration_option(o, MS, HOUR); break;
 	case LOAD_OPT_RETRY: l->retry_ns = duration_option(o, MS, HOUR); break;

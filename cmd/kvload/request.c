@@ -59,7 +59,9 @@ void operation_note_node(struct client *c, const char node[static WIRE_NAME_BYTE
 
 void operation_ask(struct load *l, struct client *c)
 {
-	if (!l->lanes)
+	if (!l->lanes && l->options->pins && l->dests)
+		c->dest = (uint32_t)((size_t)(c - l->client) % l->dests);
+	else if (!l->lanes)
 		c->dest = l->dests > 1 ? (uint32_t)workload_below(&l->draws, l->dests) : 0;
 	if (l->options->transcript)
 		operation_note_node(c, l->dest[c->dest].node);

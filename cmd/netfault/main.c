@@ -196,7 +196,7 @@ static const struct opt_tool tool = {
 		.examples = START_CLUSTER "\n"
 			    "kv -s unix:net put greeting hello && kv -s unix:net net crash n1\n"
 			    "netfault --lockstep --workload lin-kv --nemesis all --seeds 1-5 \\\n"
-			    "-n 3 -- raft-node  # search for a bug under random faults",
+			    "--strict -n 3 -- raft-node  # search for a bug under random faults",
 		.options = "node listen tcp nemesis trace lockstep seeds",
 	},
 };

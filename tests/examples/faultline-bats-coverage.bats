@@ -51,6 +51,7 @@ partition_suite() {
 		load_start --rate 200
 		load_wait 100
 		node_crash "$leader"
+		load_wait 200
 		node_restart "$leader"
 		assert_linearizable
 		assert_converged

@@ -149,6 +149,13 @@ replicas() {
 	done
 }
 
+@test "--pin keeps each client at one node" {
+	netfault --lockstep --seed 1 -n 3 --client 'c1=kvload -s - --pin --nodes n1,n2,n3 --clients 4 --ops 80 --history history' \
+		-- raft-node --volatile </dev/null
+	run -0 jq -sc 'map(select(.node) | [.process, .node]) | unique' history
+	assert_output '[[0,"n1"],[1,"n2"],[2,"n3"],[3,"n1"]]'
+}
+
 # ---- adapters ----
 
 @test "a strict run retries a failing adapter for 15 s" {

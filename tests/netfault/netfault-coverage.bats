@@ -193,7 +193,7 @@ account() {
 }
 
 @test "a system that does not recover is shrunk to its fault, and the command passes after the fix" {
-	printf '{"at":"%s","type":"%s","node":"%s","for":"100ms"}\n' 300ms pause n1 600ms kill n2 900ms isolate n1 >plan
+	printf '{"at":"%s","type":"%s","node":"%s","for":"100ms"}\n' 0s kill n2 300ms pause n1 600ms kill n2 900ms isolate n1 >plan
 	run -1 netfault --strict --virtual --seeds 1 --shrink 1h --plan plan -n 2 --judge 'lincheck history' --client \
 		'c1=kvload -s - --clients 2 --keys 1 --think 100ms --timeout 1s --time 1500ms --mix read,write --nodes n1,n2 --history history' \
 		-- ./planted.py node follower-hangs </dev/null
@@ -205,10 +205,15 @@ account() {
 	run -0 sh -c "${command/follower-hangs/none}"
 }
 
-@test "the shrunk command of another failure omits --strict, and its regression test keeps it" {
+@test "the shrunk commands of another failure omit --strict, unless its final reads find the bug" {
 	run -1 netfault --strict --lockstep --seeds 1-20 --shrink 1h --workload lin-kv --nemesis crash-all -n 1 -- raft-node --volatile </dev/null
-	assert_line --regexp '^  regression .* --strict '
-	refute_regex "${lines[-1]}" --strict
+	assert_line --regexp '^  regression '
+	refute_output --partial -- --strict
+	run -1 netfault --strict --virtual --seeds 1 --shrink 1h -n 2 --judge 'lincheck history' \
+		--client 'c1=kvload -s - --mix write --keys 2 --ops 5 --to n1 --history history' -- ./planted.py node unconnected </dev/null
+	local command=${lines[-1]}
+	run -1 sh -c "$command"
+	run -0 sh -c "${command/unconnected/none}"
 }
 
 @test "--hosts counts each operation for the node of its own adapter" {

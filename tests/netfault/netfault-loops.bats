@@ -77,6 +77,16 @@ question="node 'n1' has written nothing: does it flush its output after each lin
 	assert_output --partial "$question"
 }
 
+@test "a node whose buffer fills is asked about it too" {
+	for i in {1..200}; do
+		echo '{"at":'$((i * 10000000))',"src":"c1","dest":"n1","body":{"type":"x","msg_id":'"$i"'}}'
+	done >requests
+	run netfault --virtual --seed 1 -n 1 -- perl -e "$buffered" <requests
+	assert_output --regexp "node 'n1' wrote nothing until it wrote [0-9]+ bytes at once: does it flush"
+	run netfault --virtual --seed 1 -n 1 -- perl -e "\$| = 1; $buffered" <requests
+	refute_output --partial flush
+}
+
 @test "a node that buffers its output is asked about it if netfault is stopped while a client waits" {
 	netfault --drain 1h --listen unix:net -n 1 -- perl -e "$buffered" </dev/null 2>err 3>&- &
 	pid=$!

@@ -68,7 +68,7 @@ commands_work() {
 @test "the commands of testing.md, except its searches, print what the guide shows" {
 	cp "$top"/man/guide/testing*.svg .
 	sed -e '/^## Search for a failure$/,/^## /s/.*//' -e '/^## Keep the failure as a test$/,/^## /s/.*//' \
-		-e '/^\$ .* --seeds 1-10 /,/^10 seeds, none fails$/d' "$top/man/guide/testing.md" >testing.md
+		-e '/^\$ .* --duplicate 5% /,/^10 seeds, none fails$/d' "$top/man/guide/testing.md" >testing.md
 	run -0 follow "$PWD/testing.md"
 	assert_output "testing.md.page: $(($(grep -c '^\$ \|^!\[' testing.md) + 1)) examples"
 }

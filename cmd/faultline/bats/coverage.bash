@@ -17,7 +17,7 @@ faultline_spread_load() {
 		[[ $_option != --@(no?(d|de|des)|to|le?(a|ad|ade|ader)|ex?(e|ec))?(=*) ]] || return 0
 	done
 	faultline_running_nodes || return 1
-	[[ ! ${faultline_answers[nodes]} =~ $_pattern ]] || _options+=(--nodes "${BASH_REMATCH[1]//\"/}")
+	[[ ! ${faultline_answers[nodes]} =~ $_pattern ]] || _options+=(--pin --nodes "${BASH_REMATCH[1]//\"/}")
 }
 
 # Waits until the load has exited.  A strict load may first wait for nodes that do not serve.

@@ -56,12 +56,13 @@ faultline_row() {
 
 # faultline_write_page DIRECTORY VERDICT ROWS COMMAND [LINK...]
 faultline_write_page() {
-	local _key='' _lincheck='' _rows
+	local _key='' _lincheck='' _rows _hint
 	# The key is in a request, or in the first line of a diff of [KEY,VALUE] pairs.
 	local _pattern='the nodes differ[^{[]*("key":|  [-+]\[)("([^"\]|\\.)*"|-?[0-9]+)'
 	[[ ! $2 =~ $_pattern ]] || _key=${BASH_REMATCH[2]}
 	[[ $2 != *'the history is not linearizable:'* ]] || _lincheck="${faultline_lincheck_options:-} history"
 	_rows=$(faultline_row test "$BATS_TEST_DESCRIPTION${_place:+ ($_place)}")$'\n'$3
+	_hint=$(command grep -s -m 1 '^netfault: .* flush its output' "$1/netfault.log") && _rows=$(faultline_row hint "${_hint#netfault: }")$'\n'$_rows
 	(exec -a 'faultline report' "${faultline_tools}netfault" "$1" "$2" "$_rows" "$4" "$_key" "$_lincheck" "${@:5}" </dev/null 3>&- 4>&-) || true
 }
 

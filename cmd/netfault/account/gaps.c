@@ -174,8 +174,8 @@ static void check_reads(struct account *a, struct buf *names)
 		    "or name the nodes that must serve in --members", names->at);
 	}
 	if (list(a, is_unread, names))
-		add(a, CHANCE, "no read succeeded at %s, so not every replica was checked: spread the clients over the nodes, "
-		    "or name the nodes that must serve in --members", names->at);
+		add(a, CHANCE, "no read succeeded at %s, so not every replica was checked: spread the clients over the nodes "
+		    "(kvload --nodes), or name the nodes that must serve in --members", names->at);
 	/* If no write has succeeded either, that gap has the same cause. */
 	if (list(a, is_unconfirmed, names) && a->coverage->counts.writes_recovered)
 		add(a, CHANCE, "no read succeeded at %s %s, so not every replica was checked: %s", names->at, when(a), remedy(a));
@@ -239,7 +239,7 @@ void account_find_gaps(struct account *a)
 	check_reads(a, &names);
 	check_evidence(a);
 	if (c->faults && !a->write_before_fault)
-		add(a, CHANCE, "no write was acknowledged before a fault: %s",
+		add(a, CHANCE, GAP_NO_EARLIER_WRITE ": %s",
 		    o->virtual_time.hosts ? "use --ready, or raise --calm" : "start the faults later, or make the run longer");
 	recovery_warn(&a->recovery);
 	buf_release(&names);

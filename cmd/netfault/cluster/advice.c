@@ -4,6 +4,8 @@
 #include <signal.h>
 #include <sys/wait.h>
 
+enum { BUFFER_BYTES_MIN = 3500 };       /* of the whole lines in a full buffer */
+
 static const uint64_t SECOND_NS = 1000000000;
 
 /* A missing newline already explains missing replies. */
@@ -31,6 +33,14 @@ static void advise_on_missing_replies(struct advice *a, bool is_overdue)
 			run_warn(run, "%s " ADVICE_FLUSH " If it does and is a Maelstrom node, add --maelstrom", m->end->label);
 		a->is_settled = true;
 	}
+}
+
+void advice_on_first_output(struct advice *a, const struct member *m, size_t bytes)
+{
+	if (a->is_settled || bytes < BUFFER_BYTES_MIN || m->run->now_ns < SECOND_NS / 10 || m->run->options->virtual_time.hosts)
+		return;
+	run_warn(m->run, "%s wrote nothing until it wrote %zu bytes at once: " ADVICE_QUESTION, m->end->label, bytes);
+	a->is_settled = true;
 }
 
 void advice_on_silence(struct advice *a)

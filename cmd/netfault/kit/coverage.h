@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define GAP_NO_EARLIER_WRITE "no write was acknowledged before a fault"
 #define GAP_IDLE_NEMESIS "the nemesis started no fault: lower --every, or make the run and its --calm longer"
 
 enum coverage_phase {

@@ -211,6 +211,8 @@ void party_route(struct party *p, const char *lines, size_t len)
 static void route_output(struct party *p)
 {
 	p->has_output = false;
+	if (p->end.role == ROUTER_NODE && !p->end.lines)
+		advice_on_first_output(&p->all->cluster->advice, members_get(&p->all->cluster->members, &p->end), p->turn.end);
 	party_route(p, p->process->pipes.output.at, p->turn.end);
 	turn_finish(&p->turn);
 	/* Under simtime, a process that is still busy may reply in a later turn. */

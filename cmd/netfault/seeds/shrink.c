@@ -338,14 +338,19 @@ static void reduce(struct shrinker *s)
 	/* A workload's limits suit only its whole load. */
 	if (!s->needs_control)
 		recipe_set(&s->base, "messages median max availability", NULL);
-	s->whole = recipe_copy(&s->base);
 	if (source != FAILURE_GAP)
 		drop_strict(s);
+	s->whole = recipe_copy(&s->base);
 	if (recipe_find(&s->base, "hosts")) {
 		reduce_hosts(s);
 		return;
 	}
-	if (has_own_judge(s) || exceeds_limit(s) || (source == FAILURE_GAP && !s->workload)) {
+	/* A strict run needs its ending, which an earlier --until would cut off. */
+	if (!s->workload && recipe_find(&s->base, "strict")) {
+		shrinker_drop_items(s, false);
+		return;
+	}
+	if (has_own_judge(s) || exceeds_limit(s)) {
 		shrinker_drop_items(s, false);
 		if (!is_faultless(s) || exceeds_limit(s))
 			return;

@@ -9,10 +9,16 @@ enum { EARLY_CALLS = 3 };
 
 /* --- Runs --- */
 
+/* Under --strict, this gap would fail the shrunk run even after the fix. */
+static bool lacks_earlier_write(const struct verdict *v)
+{
+	return v->failure.source == FAILURE_GAP && strstr(v->failure.coverage.chance_gaps, GAP_NO_EARLIER_WRITE);
+}
+
 static bool is_same(void *what, uint64_t i, const struct verdict *v)
 {
 	struct shrinker *s = what;
-	bool same = verdict_same(v, s->verdict);
+	bool same = verdict_same(v, s->verdict) && (!lacks_earlier_write(v) || lacks_earlier_write(s->verdict));
 
 	(void)i;
 	if (same)
