@@ -16,6 +16,7 @@
 enum {
 	LANE_KEYS = 100, LANES_MAX = 64,        /* a node gets one client per LANE_KEYS keys */
 	PROBE_MS = 3000, PROBE_ATTEMPTS = 5,    /* the least for a node that refuses its probes */
+	SUSPECT_FAILURES = 8,           /* of the last writes: the load's own keys may be what refuses them */
 };
 
 /* The probes of one node or adapter. */
@@ -62,7 +63,7 @@ static uint64_t step(struct probing *all)
 		if (!p->probing && l->now >= p->retry_ns) {
 			p->probing = true;
 			p->attempts++;
-			workload_probe(l->workload, &p->client->op);
+			workload_probe(l->workload, &p->client->op, l->failed_writes >= SUSPECT_FAILURES ? &l->failed_key : NULL);
 			operation_start_unmeasured(l, p->client);
 		}
 		due_ns = earlier(due_ns, p->probing ? deadline_ns(all, p) : earlier(p->retry_ns, deadline_ns(all, p)));
@@ -98,7 +99,7 @@ static void probe(struct load *l, uint64_t start_ns, const sigset_t *signals)
 	const uint32_t lanes = l->lanes ? l->lanes : 1;
 	struct probing all = { .load = l, .count = l->options->clients / lanes, .brief_ns = l->now + PROBE_MS * LOAD_MS };
 
-	if (!workload_probe(l->workload, &l->finder->op))
+	if (!workload_probe(l->workload, &l->finder->op, NULL))
 		return;
 	all.limit_ns = latest(earlier(l->now, start_ns + patience_ns) + patience_ns, all.brief_ns);
 	all.prober = must_calloc(all.count, sizeof(*all.prober));

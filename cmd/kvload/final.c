@@ -163,6 +163,13 @@ static void record_success(struct final *f, struct reader *r, const struct clien
 	/* A broken queue may never become empty.  Runs that share a queue still drain it together. */
 	if (c->op.kind == WORKLOAD_DEQUEUE && c->occupied && ++t->dequeued <= l->enqueues)
 		return;
+	/* A strict run waits for the lease to expire.  Its last attempt follows. */
+	if (c->op.kind == WORKLOAD_LOCK && c->occupied && !t->covered && l->options->strict &&
+	    l->now + LAST_ATTEMPT_MS * LOAD_MS < f->start_ns + latest(FINAL_MS * LOAD_MS, l->options->recovery_ns)) {
+		for (struct reader *other = f->reader; other < f->reader + l->options->clients; other++)
+			other->retry_ns = l->now + FINAL_RETRY_MS * LOAD_MS;
+		return;
+	}
 	if (c->op.kind == WORKLOAD_LOCK && c->occupied && !t->covered)
 		warn("'%s': lock %ju is still held after the load", l->options->exec, (uintmax_t)t->key);
 	r->has_read[r->target] = true;

@@ -97,6 +97,8 @@ struct load {
 	struct buf value;               /* the result of an adapter's read, as JSON */
 	struct buf list_read;           /* one list of a transaction's result */
 	uint64_t writes;                /* the adapters' operations that stored a value or acquired a lock */
+	uint64_t failed_writes;         /* of registers, in a row, in the load */
+	uint32_t failed_key;            /* of the last of them */
 	uint64_t other_results;         /* their other successes, and the mismatches of locks */
 	bool has_events;                /* a poll has returned an event */
 	uint64_t enqueues;              /* that were started */

@@ -210,6 +210,11 @@ void operation_tell(struct load *l, const struct op *op, uint64_t process, enum 
 		transcript_add(l->options->transcript, l->workload, op, process, type, a, l->now);
 }
 
+static bool is_register_write(const struct op *op)
+{
+	return op->phase == PHASE_LOAD && (op->kind == WORKLOAD_WRITE || op->kind == WORKLOAD_CAS);
+}
+
 static void end_answered(struct load *l, struct client *c, const struct answer *a)
 {
 	enum history_line_type type = a->code == ANSWER_OK ? HISTORY_LINE_OK : HISTORY_LINE_FAIL;
@@ -224,6 +229,8 @@ static void end_answered(struct load *l, struct client *c, const struct answer *
 	if (c->measured)
 		record(l, c);
 	l->last_answer_ns = l->now;
+	if (a->code == ANSWER_OK && is_register_write(&c->op))
+		l->failed_writes = 0;
 	if (c->op.kind != WORKLOAD_ADMIN)
 		c->failing = c->op.phase == PHASE_PROBE && a->code != ANSWER_OK;
 	go_on(l, c);
@@ -238,6 +245,10 @@ static void end_without(struct load *l, struct client *c, int code)
 		lock_end(l, c, HISTORY_LINE_INFO);
 	record_trouble(l, c, c->open);
 	c->failing |= c->op.kind != WORKLOAD_ADMIN;
+	if (is_register_write(&c->op)) {
+		l->failed_writes++;
+		l->failed_key = c->op.key;
+	}
 	if (c->open) {
 		workload_lost(l->workload, &c->op);
 		c->process = l->processes++;

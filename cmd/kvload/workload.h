@@ -147,8 +147,11 @@ void workload_draw(struct workload *, struct op *);
 uint32_t workload_objects(const struct workload *, uint32_t key);
 /* Makes the operation a read of that object of the key.  A queue gets a dequeue, a stream a poll, and a lock a lock. */
 void workload_read(struct workload *, struct op *, uint32_t key, uint32_t object);
-/* Makes the operation a write that overwrites nothing of any load.  Returns false if the mix has no such write. */
-bool workload_probe(struct workload *, struct op *);
+/*
+ * Makes the operation a write.  It overwrites nothing of any load, unless `suspect` is the key of a register to write.  Returns
+ * false if the mix has no writes.
+ */
+bool workload_probe(struct workload *, struct op *, const uint32_t *suspect);
 
 /* It is known to have happened. */
 void workload_done(struct workload *, const struct op *);

@@ -58,7 +58,7 @@ void workload_read(struct workload *w, struct op *op, uint32_t key, uint32_t obj
 	}
 }
 
-bool workload_probe(struct workload *w, struct op *op)
+bool workload_probe(struct workload *w, struct op *op, const uint32_t *suspect)
 {
 	static const struct { enum workload_kind mixed, probe; } kinds[] = {
 		{ WORKLOAD_WRITE, WORKLOAD_WRITE }, { WORKLOAD_CAS, WORKLOAD_WRITE }, { WORKLOAD_TXN, WORKLOAD_TXN },
@@ -72,6 +72,8 @@ bool workload_probe(struct workload *w, struct op *op)
 
 		if (!w->options.weight[kinds[i].mixed])
 			continue;
+		if (suspect && kinds[i].probe == WORKLOAD_WRITE)
+			key = *suspect;
 		make_single(op, kinds[i].probe, (struct micro){ .does = MICRO_WRITES, .key = key, .to = ++w->value + PROBE_VALUES });
 		return true;
 	}

@@ -124,7 +124,7 @@ static void put_brief(char *out, size_t room, struct wire_text name, struct wire
 	} else if (w->how == BALLOT) {
 		put_ballot(out, room, w->as, json);
 	} else if (wire_text_is(name, "key")) {
-		key_labels_write(labels, text, value, WORD_BYTES);
+		key_labels_write(labels, text, value, strlen(out) > WORD_BYTES ? SHORT_BYTES : WORD_BYTES);
 		put_text(out, room, w->as);
 		put_text(out, room, text);
 	} else {

@@ -50,7 +50,8 @@ search() {
 @test "the default search passes the node without a bug" {
 	seeds=$(scaled 200 2)
 	run -0 search --seeds "1-$seeds" -- "$python" "$bugs/../nodes/raft.py"
-	assert_output "$seeds seeds, none fails"
+	assert_line --regexp "^$seeds seeds, none fails"
+	refute_output --partial 'until the end'
 }
 
 # bats test_tags=long

@@ -4,7 +4,9 @@
 # bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/planted.py
 
-load netfault
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
@@ -85,6 +87,55 @@ account() {
 	assert_line --partial 'writes did not recover at n2'
 }
 
+@test "followers may refuse all requests if one node serves at a time, but must reply" {
+	local outcome
+	for outcome in '"code":11' ''; do
+		: >operations
+		for at in 500 3000 5000 7000; do
+			op $at n1 write ok 1
+			op $at n1 read ok
+			op $at n2 read fail null null "$outcome"
+		done
+		run account --strict
+		[ -z "$outcome" ] || assert_output --partial 'each node served or refused as a follower; 0 unknown outcomes; no gaps'
+	done
+	assert_line --partial -- '--strict: reads at n2 kept failing'
+}
+
+@test "one kind of write that is refused among successes is a gap, but a few timeouts or an outage are not" {
+	serve 500
+	serve 2500
+	for at in 3000 4000 5000 6000; do op $at n1 cas fail '[1,2]' '' '"code":11'; done
+	serve 7000
+	run -0 account --strict
+	for outcome in info fail; do
+		: >operations
+		serve 500
+		for at in 3000 4000 5000 6000; do
+			serve $at
+			op $((at + 20)) n1 cas $outcome '[1,2]' '' '"code":11'
+		done
+		run account --strict
+		[ $outcome = fail ] || assert_success
+	done
+	assert_line --partial -- '--strict: "cas" did not recover'
+}
+
+@test "a search warns of one seed in which writes failed after the last fault" {
+	serve 500
+	cp operations bad
+	serve 3000
+	mv operations good
+	mv bad operations
+	for node in n1 n2; do op 3000 $node write fail 1; done
+	run -0 --separate-stderr netfault --virtual --seeds 1-3 --plan plan -n 2 --client \
+		"c1=sleep 4; if [ \$FAULTLINE_SEED = 2 ]; then cp $PWD/operations history; else cp $PWD/good history; fi" \
+		-- ./planted.py node none </dev/null
+	assert_line --index 0 '3 seeds, none fails; 1 passed with a warning, first seed 2'
+	assert_line --index 1 --partial 'no write succeeded after the last fault'
+	refute_regex "$stderr" 'no gaps'
+}
+
 @test "failures during a fault, or before a later success, are not a gap" {
 	echo '{"at":"1s","type":"pause","node":"n1","for":"4s"}' >plan
 	serve 500
@@ -101,12 +152,12 @@ account() {
 	assert_line --regexp 'warning: no write succeeded after the last fault, .*--calm$'
 }
 
-@test "a verdict that rests mostly on unknown outcomes is a gap" {
+@test "a verdict that rests almost only on unknown outcomes is a gap" {
 	serve 500
-	for value in {1..5}; do op 600 n1 write info "$value"; done
+	for value in {1..40}; do op 600 n1 write info "$value"; done
 	serve 3000
 	run -1 account --strict
-	assert_line --partial 'most writes have an unknown outcome (5 of 9)'
+	assert_line --partial 'almost all writes have an unknown outcome (40 of 44)'
 }
 
 @test "only elements that were acknowledged before their queue was empty count as unreturned" {
@@ -189,7 +240,7 @@ account() {
 	run -0 netfault --strict --keep /dev/null --workload g-set:ops=20,rest=1ms,timeout=10m -n 2 -- ./planted.py node none
 	assert_line --regexp '^  coverage .* 0 faults; .*writes succeeded and each node served; 0 unknown outcomes; no gaps$'
 	run -0 netfault --plan plan --keep /dev/null --workload g-set:ops=20,rest=1ms,timeout=10m -n 2 -- ./planted.py node none
-	assert_line --regexp '^  coverage .* after 1 fault; .* and each node served'
+	assert_line --regexp '^  coverage .* after 1 fault; .* each node served'
 }
 
 @test "a system that does not recover is shrunk to its fault, and the command passes after the fix" {

@@ -32,11 +32,10 @@ ring() {
 	assert_equal "$stderr" ''
 }
 
-@test "messages that multiply fail the run, although the clock advances" {
-	for mode in --lockstep --virtual; do
-		run -1 --separate-stderr ring "$mode --delay 1s --until 1h" 40 0
-		assert_regex "$stderr" "^$warning.*netfault: $verdict [0-9]+m?s: 'token' from n"
-	done
+# bats test_tags=long
+@test "messages that multiply fail the run, although the links have a delay" {
+	run -1 --separate-stderr ring '--virtual --delay 1s --until 1h' 40 0
+	assert_regex "$stderr" "^$warning.*netfault: $verdict [0-9]+m?s: 'token' from n"
 }
 
 # bats test_tags=long

@@ -5,7 +5,9 @@
 # bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault simtime spacetime tests/fixtures/nodes/planted.py
 
-load netfault
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
 
 setup() {
 	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
@@ -79,6 +81,17 @@ pair() {
 
 @test "a primary that leaks until it refuses writes, without any fault" {
 	pair nodes leaks '--strict: writes did not recover: '
+}
+
+@test "a primary whose existing keys are read-only after its restart" {
+	restart n1
+	pair nodes old-keys-read-only '--strict: writes did not recover: '
+}
+
+@test "a primary with one key that is read-only after its restart" {
+	restart n1
+	load='--mix read,write --keys 6 --think 20ms --timeout 200ms --nodes n1,n2,n3' pair nodes one-key-read-only \
+		'--strict: "write" on key "0*1" did not recover'
 }
 
 @test "a follower that hangs after its restart" {
@@ -156,6 +169,11 @@ pair() {
 @test "hosts: a stream that accepts no event after its restart" {
 	restart n1
 	mix=publish,poll model=stream pair hosts read-only '--strict: writes did not recover: '
+}
+
+@test "hosts: a lock that is never granted after a restart" {
+	restart n1
+	mix=lock model=lock pair hosts keeps-locks '--strict: "acquire" did not recover' 'no write succeeded after the last fault'
 }
 
 @test "hosts: a dead replica, which the adapter hides by a failover" {

@@ -15,8 +15,8 @@ load_start() {
 	_number=$((++faultline_loads))
 	faultline_load_is_strict=0
 	! faultline_is_strict || faultline_load_is_strict=1
-	faultline_spawn "$faultline_dir/load.$_number.json" "$faultline_dir/load.$_number.log" \
-		env FAULTLINE_STRICT=$faultline_load_is_strict "${faultline_tools}kvload" \
+	FAULTLINE_STRICT=$faultline_load_is_strict \
+		faultline_spawn "$faultline_dir/load.$_number.json" "$faultline_dir/load.$_number.log" "${faultline_tools}kvload" \
 		--history "$faultline_dir/history.$_number" --clients 5 --keys 5 --seed $((faultline_seed + _number)) "${_limit[@]}" "${_options[@]}"
 	faultline_load_pid=$!
 	faultline_eventually faultline_load_began && [ -e "$faultline_dir/history.$_number" ] || faultline_load_stop
@@ -91,7 +91,7 @@ faultline_end_load() {
 faultline_assert_linearizable() {
 	[ "${faultline_loads:-0}" -gt 0 ] || faultline_fail 'assert_linearizable: there was no load: call load_start first' || return 1
 	[ -z "$faultline_load_pid" ] || faultline_load_stop || return 1
-	faultline_whole_history >"$faultline_dir/history"
+	faultline_whole_history >|"$faultline_dir/history"
 	faultline_check_history "$@" && faultline_check_coverage assert_linearizable
 }
 
@@ -138,7 +138,8 @@ assert_converged() {
 		command sleep 0.02
 	done
 	[[ $# -eq 0 && $faultline_loads -gt 0 ]] || return 0
-	faultline_whole_history >"$faultline_dir/history"
+	# A load may have written its history elsewhere.
+	faultline_whole_history >|"$faultline_dir/history" 2>/dev/null || true
 	faultline_check_coverage assert_converged
 }
 

@@ -53,7 +53,8 @@ faultline_plan_search() {
 faultline_start_search() {
 	local _home=$faultline_dir/$1
 	command mkdir -p "$_home/empty" || return 1
-	faultline_nodes_dir=$_home/empty faultline_spawn "$_home/out" "$_home/errors" env -i "${faultline_search_environment[@]}" \
+	# Without nice, env would take a path with = for an assignment.
+	faultline_nodes_dir=$_home/empty faultline_spawn "$_home/out" "$_home/errors" env -i "${faultline_search_environment[@]}" nice -n 0 \
 		"${faultline_tools}netfault" "${faultline_search[@]}" --judge "$2" "${@:3}" --keep ../kept -- "${faultline_search_words[@]}"
 	faultline_pid=$!
 }
@@ -115,9 +116,10 @@ faultline_kind_of_failure() {
 # ---- shrinking, in the teardown ----
 
 # Prints the time for shrinking one seed, which must end well before BATS_TEST_TIMEOUT.  Fails if there is no time.
+# The failing run is repeated before and after the shrinking, and may have taken all of the test's time so far.
 faultline_shrink_time() {
 	local _seconds=$((${BATS_TEST_TIMEOUT:-1000000} - SECONDS))
-	[[ -z ${BATS_INTERRUPTED:-}${BATS_TIMED_OUT:-} ]] && ((_seconds > 10)) || return 1
+	[[ -z ${BATS_INTERRUPTED:-}${BATS_TIMED_OUT:-} ]] && ((_seconds > 10 + 4 * SECONDS)) || return 1
 	echo "${faultline_shrink:-$((_seconds / 4 < faultline_shrink_seconds ? _seconds / 4 : faultline_shrink_seconds))s}"
 }
 

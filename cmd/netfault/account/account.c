@@ -30,6 +30,7 @@ void account_free(struct account *a)
 		free(a->contact[i].ns);
 	free(a->contact);
 	free(a->change);
+	free(a->target);
 	free(a->node);
 	elements_release(&a->elements);
 	recovery_release(&a->recovery);
@@ -129,7 +130,7 @@ bool account_settle(struct account *a, bool with_chance_gaps, struct buf *warnin
 	char *chance_gaps, *rest;
 
 	account_find_gaps(a);
-	a->coverage->counts.with_gap = a->gaps.len > 0;
+	a->coverage->counts.with_gap |= a->gaps.len > 0;
 	rest = chance_gaps = must_strdup(with_chance_gaps ? a->coverage->chance_gaps : "");
 	while (*rest)
 		account_add_gap(a, strsep(&rest, "\n"));

@@ -5,14 +5,18 @@
  * seed.  If the run has only ended too soon to tell, that is a chance gap.
  */
 #include "cmd/netfault/account/inside.h"
+#include "cmd/netfault/kit/failure.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { STALL_FAILURES = 3, DOUBT_FAILURES = 10, DOUBT_READS = 20, NAMES_MAX = 5, TEXT_BYTES = 1024 };
+enum { STALL_FAILURES = 3, DOUBT_FAILURES = 10, DOUBT_WRITES = 6, UNKNOWN_PERCENT = 90 };
+enum { NAMES_MAX = 5, TEXT_BYTES = 1024 };
 static const uint64_t STALL_NS = 2500000000;    /* kvload probes a node that refuses writes for 3 s */
+static const uint64_t LOCK_STALL_NS = 10000000000;      /* and a lock that is held for 13 s */
 
-enum weight { CERTAIN, CHANCE };
+/* A search reports a SUSPICIOUS gap for any seed, but it fails for such a gap only as for a CHANCE gap. */
+enum weight { CERTAIN, SUSPICIOUS, CHANCE };
 
 __attribute__((format(printf, 3, 4)))
 static void add(struct account *a, enum weight weight, const char *fmt, ...)
@@ -25,6 +29,8 @@ static void add(struct account *a, enum weight weight, const char *fmt, ...)
 	va_end(args);
 	if (weight == CERTAIN)
 		account_add_gap(a, text);
+	else if (weight == SUSPICIOUS && failure_is_wanted())
+		failure_warn_untested(text);
 	else
 		coverage_add_chance_gap(a->coverage, text);
 }
@@ -56,37 +62,38 @@ static const char *remedy(const struct account *a)
 {
 	if (a->changes && a->change[a->changes - 1].in_force)
 		return "end the faults before the load ends, for example with --calm";
-	return a->options->trial.strict ? "let the clients continue for longer" : "use --strict, or FAULTLINE_STRICT=1 in bats";
+	return a->options->trial.strict ? "let the clients use each node for longer" : "use --strict, or FAULTLINE_STRICT=1 in bats";
 }
 
 /* --- Nodes --- */
 
-typedef bool node_test(const struct account_node *);
+typedef bool node_test(const struct account *, const struct account_node *);
 
-static bool reads_stalled(const struct account_node *n)
+static bool reads_stalled(const struct account *a, const struct account_node *n)
 {
+	(void)a;
 	return has_stalled(&n->reads);
 }
 
-static bool writes_stalled(const struct account_node *n)
+static bool writes_stalled(const struct account *a, const struct account_node *n)
 {
-	return has_stalled(&n->writes) && !reads_stalled(n);
+	return has_stalled(&n->writes) && !reads_stalled(a, n);
 }
 
-/* A client that retries at another node hides the refusals. */
-static bool only_reads(const struct account_node *n)
+/* A client that retries at another node hides the refusals.  The node's reads show how many writes it should have had. */
+static bool only_reads(const struct account *a, const struct account_node *n)
 {
-	return !n->writes.successes_after && n->reads.successes_after >= DOUBT_READS && !writes_stalled(n);
+	return !n->writes.successes_after && n->reads.successes_after * a->writes > DOUBT_WRITES * a->reads && !writes_stalled(a, n);
 }
 
-static bool is_unread(const struct account_node *n)
+static bool is_unread(const struct account *a, const struct account_node *n)
 {
-	return !n->reads.successes && !reads_stalled(n);
+	return !n->reads.successes && !reads_stalled(a, n);
 }
 
-static bool is_unconfirmed(const struct account_node *n)
+static bool is_unconfirmed(const struct account *a, const struct account_node *n)
 {
-	return !works(&n->reads) && !is_unread(n) && !reads_stalled(n);
+	return !works(&n->reads) && n->reads.successes && !reads_stalled(a, n);
 }
 
 /* Writes the names of the nodes that must serve and pass the test.  Returns the first such node, or NULL. */
@@ -97,7 +104,7 @@ static const struct account_node *list(const struct account *a, node_test *test,
 
 	names->len = 0;
 	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++) {
-		if (!n->must_serve || !test(n) || count++ >= NAMES_MAX)
+		if (!n->must_serve || !test(a, n) || count++ >= NAMES_MAX)
 			continue;
 		buf_printf(names, "%s%s", first ? ", " : "", n->name);
 		first = first ? first : n;
@@ -106,29 +113,54 @@ static const struct account_node *list(const struct account *a, node_test *test,
 	return first;
 }
 
-/* A standby may refuse writes, but not in a system whose nodes all accepted them at the start. */
+/* A standby may refuse writes, unless all nodes accepted them at the start, or several do so at the end. */
+static bool may_have_standbys(const struct account *a)
+{
+	size_t writers = 0;
+	bool all_wrote = true;
+
+	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++) {
+		all_wrote &= !n->must_serve || n->writes.succeeded_before;
+		writers += works(&n->writes) && !n->writes.failures;
+	}
+	return !all_wrote && writers < 2;
+}
+
+/* If one node has served at a time, and the server has changed only with the faults, a refusal is all that a follower does. */
+static void excuse_followers(struct account *a)
+{
+	if (a->server_changes > 2 * a->coverage->counts.faults + 1 || !works(&a->node[a->last_server].reads))
+		return;
+	for (struct account_node *n = a->node; n < a->node + a->nodes; n++) {
+		if (n == &a->node[a->last_server] || !n->must_serve || !n->has_refused || works(&n->reads))
+			continue;
+		n->must_serve = false;
+		a->coverage->counts.leader_only = 1;
+	}
+}
+
 static void check_writers(struct account *a, struct buf *names)
 {
 	const struct account_node *stalled = list(a, writes_stalled, names);
 
-	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++)
-		if (n->must_serve && !n->writes.succeeded_before)
-			return;
+	if (may_have_standbys(a))
+		return;
 	if (stalled) {
 		blame(a, &stalled->writes);
 		add(a, CERTAIN, "writes did not recover at %s, although other nodes accept them: look for the cause in the logs", names->at);
 	}
 	if (list(a, only_reads, names))
-		add(a, CHANCE, "no write succeeded at %s %s, although reads did: %s", names->at, when(a), remedy(a));
+		add(a, SUSPICIOUS, "no write succeeded at %s %s, although reads did: %s", names->at, when(a), remedy(a));
 }
 
 static void check_writes(struct account *a, struct buf *names)
 {
 	const struct tally *stalled = NULL;
-	uint64_t attempts = 0;
+	uint64_t attempts = 0, failures = 0;
 
 	for (const struct account_node *n = a->node; n <= a->node + a->nodes; n++) {
 		attempts += n->writes.attempts;
+		failures += n->writes.failures;
 		if (has_stalled(&n->writes))
 			stalled = &n->writes;
 	}
@@ -142,7 +174,7 @@ static void check_writes(struct account *a, struct buf *names)
 		add(a, CERTAIN, "writes did not recover: all failed or timed out in the last %.1f s: look for the cause in the logs",
 		    (double)(stalled->failing_until_ns - stalled->failing_from_ns) / 1e9);
 	} else if (attempts) {
-		add(a, CHANCE, "no write succeeded %s, so the recovery was not tested: %s", when(a), remedy(a));
+		add(a, failures > 1 ? SUSPICIOUS : CHANCE, "no write succeeded %s, so the recovery was not shown: %s", when(a), remedy(a));
 	} else {
 		add(a, CHANCE, "no client tried to write, so the run proves little: add writes to the load");
 	}
@@ -176,9 +208,25 @@ static void check_reads(struct account *a, struct buf *names)
 	if (list(a, is_unread, names))
 		add(a, CHANCE, "no read succeeded at %s, so not every replica was checked: spread the clients over the nodes "
 		    "(kvload --nodes), or name the nodes that must serve in --members", names->at);
-	/* If no write has succeeded either, that gap has the same cause. */
-	if (list(a, is_unconfirmed, names) && a->coverage->counts.writes_recovered)
-		add(a, CHANCE, "no read succeeded at %s %s, so not every replica was checked: %s", names->at, when(a), remedy(a));
+	/* If no write has succeeded either, that gap has the same cause.  But a search counts the seeds of each gap. */
+	stalled = list(a, is_unconfirmed, names);
+	if (stalled && (a->coverage->counts.writes_recovered || failure_is_wanted()))
+		add(a, stalled->reads.failures >= STALL_FAILURES ? SUSPICIOUS : CHANCE,
+		    "no read succeeded at %s %s, so not every replica was checked: %s", names->at, when(a), remedy(a));
+}
+
+/* Finds a kind of operation, or a key, that has stalled while its nodes served others. */
+static void check_targets(struct account *a)
+{
+	for (const struct target *t = a->target; t < a->target + a->targets.count && !a->gaps.len; t++) {
+		const uint64_t stalled_ns = t->tally.failing_until_ns - t->tally.failing_from_ns;
+
+		if (t->weight < TARGET_WEIGHT_MAX || stalled_ns < (t->is_lock ? LOCK_STALL_NS : STALL_NS))
+			continue;
+		blame(a, &t->tally);
+		add(a, CERTAIN, "%s did not recover, although other operations did: look for the cause in the logs%s", t->name,
+		    t->is_lock ? ", or wait for the lease with kvload --recovery" : "");
+	}
 }
 
 /* --- What the checker has to accept --- */
@@ -197,8 +245,9 @@ static void check_evidence(struct account *a)
 	if (losses.unexcused)
 		add(a, CERTAIN, "acknowledged events were reported as compacted (%ju), although no operator action followed them: "
 		    "they may be lost, so let the server retain all events, or compact them by an action", (uintmax_t)losses.unexcused);
-	if (2 * c->unknown > a->changing)
-		add(a, CHANCE, "most writes have an unknown outcome (%ju of %ju), so the verdict proves little: "
+	/* Under heavy faults, the share can be large for any system.  And a workload has no clients to correct. */
+	if (100 * c->unknown > UNKNOWN_PERCENT * a->changing && !a->options->cluster.workload)
+		add(a, CHANCE, "almost all writes have an unknown outcome (%ju of %ju), so the verdict proves little: "
 		    "report a request that was not sent as fail, or raise the clients' timeout", (uintmax_t)c->unknown,
 		    (uintmax_t)a->changing);
 }
@@ -235,8 +284,10 @@ void account_find_gaps(struct account *a)
 			add(a, CHANCE, "the operations are unknown: let the clients write them to the file 'history'");
 		return;
 	}
+	excuse_followers(a);
 	check_writes(a, &names);
 	check_reads(a, &names);
+	check_targets(a);
 	check_evidence(a);
 	if (c->faults && !a->write_before_fault)
 		add(a, CHANCE, GAP_NO_EARLIER_WRITE ": %s",

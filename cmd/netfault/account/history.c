@@ -1,5 +1,6 @@
 /* history: see account.h.  Pairs the lines of a history, and counts each operation for its nodes. */
 #include "cmd/netfault/account/inside.h"
+#include "lib/base/utf8.h"
 #include "lib/core/kit/lower_bound.h"
 
 #include <stdio.h>
@@ -7,6 +8,9 @@
 #include <sys/stat.h>
 
 enum { TYPE, F, KEY, VALUE, CODE, TIME, PROCESS, NODE, ADAPTER, OLDEST, FIELDS };
+enum { NAME_BYTES = 28 };
+
+enum outcome { SERVED, REFUSED, FAILED };
 
 /* When a line was written.  Without a usable time, that is only known to be between two changes of the faults. */
 struct moment {
@@ -22,6 +26,7 @@ struct operation {
 	size_t node;                    /* that a line names; or the number of nodes */
 	uint64_t line;                  /* of its invocation */
 	struct moment start;
+	uint32_t target[2];             /* its kind on any key, and on its own; INDEX_NONE: none */
 	struct element_request request;
 };
 
@@ -95,29 +100,69 @@ static void count_in_tally(const struct account *a, struct tally *t, const struc
 	}
 }
 
-static void count_at_node(struct account *a, size_t node, const struct operation *op, struct moment end, bool succeeded)
+/* Returns the weight of a failure at this node (see struct target). */
+static unsigned count_at_node(struct account *a, size_t node, const struct operation *op, struct moment end, enum outcome outcome)
 {
+	struct account_node *n = &a->node[node];
+
 	if (op->effect & EFFECT_READ)
-		count_in_tally(a, &a->node[node].reads, op, end, succeeded);
+		count_in_tally(a, &n->reads, op, end, outcome == SERVED);
 	if (op->effect & EFFECT_WRITE)
-		count_in_tally(a, &a->node[node].writes, op, end, succeeded);
+		count_in_tally(a, &n->writes, op, end, outcome == SERVED);
+	n->has_refused = outcome == REFUSED;
+	if (outcome == SERVED) {
+		a->server_changes += node != a->last_server;
+		a->last_server = node;
+	}
+	if (!(op->effect & EFFECT_WRITE ? n->writes : n->reads).successes_after)
+		return 0;
+	return outcome == FAILED ? 1 : REFUSAL_WEIGHT;
 }
 
-/* A node that did not reply has failed, even if the client then succeeded at another one. */
-static void count_at_nodes(struct account *a, const struct operation *op, struct moment end, bool succeeded)
+/* A node that did not reply has failed, even if the client then succeeded at another one.  Returns as count_at_node does. */
+static unsigned count_at_nodes(struct account *a, const struct operation *op, struct moment end, enum outcome outcome)
 {
 	bool is_counted = false;
+	unsigned weight = 0;
 
 	for (size_t i = 0; a->contacts.count && op->node == a->nodes && i < a->nodes; i++) {
 		const bool replied = account_had_contact(a, op->adapter, i, true, op->start.earliest_ns, end.latest_ns);
 
 		if (!replied && !account_had_contact(a, op->adapter, i, false, op->start.earliest_ns, end.latest_ns))
 			continue;
-		count_at_node(a, i, op, end, succeeded && replied);
-		is_counted |= replied || !succeeded;
+		weight = (unsigned)later(weight, count_at_node(a, i, op, end, replied ? outcome : FAILED));
+		is_counted |= replied || outcome != SERVED;
 	}
-	if (!is_counted)
-		count_at_node(a, a->nodes == 1 ? 0 : op->node, op, end, succeeded);
+	return is_counted ? weight : count_at_node(a, a->nodes == 1 ? 0 : op->node, op, end, outcome);
+}
+
+static void count_at_target(const struct account *a, struct target *t, const struct operation *op, struct moment end, bool succeeded,
+			    unsigned weight)
+{
+	const uint64_t successes = op->effect & EFFECT_WRITE ? a->writes : a->reads, failures = t->tally.failures;
+
+	if (!succeeded && (!weight || (successes == t->successes && !t->is_lock)))
+		return;
+	count_in_tally(a, &t->tally, op, end, succeeded);
+	t->weight = succeeded ? 0 : t->weight + weight * (t->tally.failures - failures);
+	t->successes = succeeded ? 0 : successes;
+}
+
+/* Returns the number of the line's target.  `key` is NULL for all keys. */
+static uint32_t find_target(struct account *a, const struct wire_value *f, const struct wire_value *key)
+{
+	const uint32_t known = a->targets.count;
+	const uint32_t number = must_number(&a->targets, &a->memory, hash_of_value(f) + (key ? 3 * hash_of_value(key) : 0));
+	struct target *t;
+
+	MUST_RESERVE(a->target, a->target_room, a->targets.count);
+	t = &a->target[number];
+	if (number != known)
+		return number;
+	*t = (struct target){ .is_lock = wire_is(f, "acquire") };
+	snprintf(t->name, sizeof(t->name), "%.*s%s%.*s", (int)utf8_prefix(f->json.p, f->json.len, NAME_BYTES), f->json.p,
+		 key ? " on key " : "", key ? (int)utf8_prefix(key->json.p, key->json.len, NAME_BYTES) : 0, key ? key->json.p : "");
+	return number;
 }
 
 /* A missing key, a mismatch and a lock that has another owner are results that the node has read. */
@@ -132,6 +177,14 @@ static bool is_negative_result(const struct reader *r)
 	return code == WIRE_NO_KEY || code == WIRE_PRECONDITION;
 }
 
+/* A read that has timed out fails too, but without a definite error. */
+static bool is_refusal(const struct reader *r)
+{
+	uint64_t code;
+
+	return wire_is(&r->field[TYPE], "fail") && wire_u64(&r->field[CODE], &code) && code != WIRE_TIMEOUT;
+}
+
 /* --- Lines --- */
 
 static void invoke(const struct reader *r, struct operation *op, struct moment at)
@@ -143,6 +196,8 @@ static void invoke(const struct reader *r, struct operation *op, struct moment a
 		.node = find_node(r, r->account->nodes), .line = r->line, .start = at,
 		.request = elements_invoke(&r->account->elements, &field[F], &field[KEY], &field[VALUE]),
 	};
+	op->target[0] = field[F].kind ? find_target(r->account, &field[F], NULL) : INDEX_NONE;
+	op->target[1] = field[F].kind && field[KEY].kind ? find_target(r->account, &field[F], &field[KEY]) : INDEX_NONE;
 	op->may_change = op->effect & EFFECT_WRITE || op->request.kind == ELEMENT_DEQUEUE;
 	if (wire_u64(&field[ADAPTER], &op->adapter))
 		op->adapter++;
@@ -152,12 +207,20 @@ static void complete(const struct reader *r, struct operation *op, struct moment
 {
 	struct account *a = r->account;
 	const bool is_ok = wire_is(&r->field[TYPE], "ok"), is_negative = is_negative_result(r);
+	const enum outcome outcome = is_ok || is_negative ? SERVED : is_refusal(r) ? REFUSED : FAILED;
+	/* A lock that is never granted again has failed, although each reply is a result. */
+	const bool succeeded = is_ok || (is_negative && !wire_is(&r->field[F], "acquire"));
+	unsigned weight;
 
 	op->is_pending = false;
 	op->node = find_node(r, op->node);
 	if (is_negative)
 		op->effect = EFFECT_READ;
-	count_at_nodes(a, op, at, is_ok || is_negative);
+	weight = count_at_nodes(a, op, at, outcome);
+	a->reads += outcome == SERVED && op->effect & EFFECT_READ;
+	a->writes += outcome == SERVED && op->effect & EFFECT_WRITE;
+	for (size_t i = 0; i < 2 && op->target[i] != INDEX_NONE; i++)
+		count_at_target(a, &a->target[op->target[i]], op, at, succeeded, weight);
 	a->changing += op->may_change && !wire_is(&r->field[TYPE], "fail");
 	a->coverage->counts.unknown += op->may_change && wire_is(&r->field[TYPE], "info");
 	if (!is_ok)

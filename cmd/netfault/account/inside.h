@@ -21,7 +21,22 @@ struct tally {
 struct account_node {
 	const char *name;
 	bool must_serve;
+	bool has_refused;               /* it replied to its last operation with a definite error */
 	struct tally reads, writes;
+};
+
+enum { TARGET_NAME_BYTES = 80, REFUSAL_WEIGHT = 3, TARGET_WEIGHT_MAX = 4 * REFUSAL_WEIGHT };
+
+/*
+ * The operations of one kind, on one key or on any.  A failure counts only at a node that has recovered, and only if another
+ * operation has succeeded since the previous failure.  A refusal has more weight than a timeout, which a lossy link can cause.
+ */
+struct target {
+	char name[TARGET_NAME_BYTES];
+	bool is_lock;
+	struct tally tally;
+	uint64_t weight;                /* of the tally's failures */
+	uint64_t successes;             /* of all operations with its effect, at its last failure */
 };
 
 struct change {
@@ -46,6 +61,12 @@ struct account {
 
 	struct account_node *node;      /* followed by one for the operations that count for no node */
 	size_t nodes;
+	uint64_t reads, writes;         /* that have succeeded */
+	size_t last_server;             /* the node of the last success */
+	uint64_t server_changes;        /* between two successes */
+	struct numbering targets;
+	struct target *target;
+	size_t target_room;
 	uint64_t changing;              /* operations that have changed something or may have */
 	bool write_before_fault;        /* some fault started after a write was acknowledged */
 	struct elements elements;

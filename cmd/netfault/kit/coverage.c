@@ -26,6 +26,7 @@ void coverage_add(struct coverage_counts *sum, const struct coverage_counts *c)
 	sum->compacted += c->compacted;
 	sum->writes_recovered += c->writes_recovered;
 	sum->nodes_recovered += c->nodes_recovered;
+	sum->leader_only += c->leader_only;
 	sum->actions += c->actions;
 	sum->actions_succeeded += c->actions_succeeded;
 	sum->disk_exits += c->disk_exits;
@@ -56,7 +57,7 @@ static void put_nodes(struct buf *b, const struct coverage_counts *c)
 static void put_recovered(struct buf *b, const struct coverage_counts *c, uint64_t runs, const char *yes, const char *no)
 {
 	buf_puts(b, runs ? yes : no);
-	if (runs && runs < c->runs)
+	if (runs && (c->writes_recovered < c->runs || c->nodes_recovered < c->runs) && c->runs > 1)
 		buf_printf(b, " in %ju of %ju seeds", (uintmax_t)runs, (uintmax_t)c->runs);
 }
 
@@ -76,12 +77,14 @@ void coverage_put(struct buf *b, const struct coverage_counts *c, bool has_gaps)
 	put_nodes(b, c);
 	buf_puts(b, c->faults ? "; after the last fault, " : "; at the end, ");
 	put_recovered(b, c, c->writes_recovered, "writes succeeded", "no write succeeded");
-	put_recovered(b, c, c->nodes_recovered, " and each node served", " and not every node served");
+	buf_puts(b, !c->writes_recovered == !c->nodes_recovered ? " and " : ", but ");
+	put_recovered(b, c, c->nodes_recovered, c->leader_only ? "each node served or refused as a follower" : "each node served",
+		      "not every node served");
 	put_count(b, "; ", c->unknown, "unknown outcome");
 	if (c->unreturned)
 		put_count(b, ", ", c->unreturned, "unreturned element");
 	if (c->compacted)
 		put_count(b, ", ", c->compacted, "compacted event");
-	if (!has_gaps)
+	if (!has_gaps && c->writes_recovered == c->runs && c->nodes_recovered == c->runs)
 		buf_puts(b, "; no gaps");
 }

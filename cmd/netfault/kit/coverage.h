@@ -35,7 +35,7 @@ struct coverage_node { char name[WIRE_NAME_BYTES_MAX + 1]; uint64_t reads, write
 struct coverage_counts {
 	uint64_t runs;                  /* 0: nothing was measured */
 	uint64_t histories;             /* runs that have a history */
-	uint64_t with_gap;              /* runs that have a gap other than a chance gap */
+	uint64_t with_gap;              /* runs with a gap that a search reports for any seed */
 	uint64_t faults;                /* that have started */
 	uint64_t succeeded[COVERAGE_PHASES];            /* operations, by the time of their completion */
 	uint64_t unknown;               /* operations that may have changed something */
@@ -43,6 +43,7 @@ struct coverage_counts {
 	uint64_t compacted;             /* acknowledged events that a poll reported as compacted */
 	uint64_t writes_recovered;      /* runs in which writes succeeded after the last fault */
 	uint64_t nodes_recovered;       /* runs in which each node served after the last fault */
+	uint64_t leader_only;           /* runs in which one node served at a time, and the others refused */
 	uint64_t actions, actions_succeeded;            /* of an operator, which are not operations */
 	uint64_t disk_exits;            /* servers that were restarted because they exited after a disk error */
 	uint32_t nodes;                 /* also those for which `node` has no room */

@@ -88,6 +88,7 @@ void failure_warn_untested(const char *text)
 	failure_warn(FAILURE_WARNING, "", "%s", text);
 	failure_add_warning_row(text);
 	coverage_add_chance_gap(&recorded.coverage, text);
+	recorded.coverage.counts.with_gap = 1;
 }
 
 void failure_add_cause(const char *cause)

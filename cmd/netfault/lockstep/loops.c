@@ -18,8 +18,7 @@ enum {
 	SLOW_NS = 500,                  /* per message: with less, the clock hardly advances */
 	MESSAGES_MAX = 1 << 22,         /* a run with a slow clock continues if it reaches --until with fewer */
 	CROWDED_BYTES = 1 << 19,        /* with this backlog, a block may miss the longest chain */
-	BACKLOG_BYTES = 8 << 20, BACKLOG_BYTES_MAX = 256 << 20,
-	FLOOD_BYTES = 64,               /* per message of the window: a greater backlog fails the run, whatever the clock does */
+	BACKLOG_BYTES = 8 << 20,
 	TYPE_BYTES = 40,
 };
 
@@ -111,7 +110,7 @@ static void end_block(struct loops *l, const struct process *p)
 	const bool serves_clients = (uint64_t)l->block.requests * MESSAGES_PER_REQUEST * l->all->nodes >= BLOCK;
 	const uint32_t hops = l->block.hops_max;
 	struct loop_streak *s = &l->streak;
-	bool is_due, is_stuck, has_longer_chains, has_more_backlog;
+	bool is_stuck, has_longer_chains, has_more_backlog;
 
 	if (!s->first_hops || serves_clients || (hops < s->last_hops && backlog < CROWDED_BYTES)) {
 		l->longest_streak = later(l->longest_streak, s->messages);
@@ -122,8 +121,7 @@ static void end_block(struct loops *l, const struct process *p)
 	}
 	s->messages += BLOCK;
 	s->last_hops = hops;
-	is_due = s->messages % l->window == 0;
-	is_stuck = is_due && is_clock_stuck(l);
+	is_stuck = s->messages % l->window == 0 && is_clock_stuck(l);
 	has_longer_chains = hops >= s->first_hops + later(s->first_hops / 2, GROWTH_MIN);
 	has_more_backlog = hops > s->first_hops && backlog >= later(2 * s->first_backlog, BACKLOG_BYTES);
 	if (s->messages < STREAK_MIN || !(has_longer_chains || has_more_backlog))
@@ -131,7 +129,7 @@ static void end_block(struct loops *l, const struct process *p)
 	memcpy(l->names, l->block.names, sizeof(l->names));
 	if (!l->has_warned)
 		warn_of_loop(l);
-	if (is_stuck || (has_more_backlog && backlog >= (is_due ? FLOOD_BYTES * l->window : BACKLOG_BYTES_MAX)))
+	if (is_stuck)
 		loops_fail(l, p);
 }
 
