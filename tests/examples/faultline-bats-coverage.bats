@@ -111,3 +111,32 @@ partition_suite() {
 	assert_heading '.*writes did not recover'
 	assert_regex "$text" 'involved +client [0-9]+ [^:]*: write key [^>]*> fail 11'
 }
+
+@test "the programs may be in a directory with = in its name, and a load may write its history elsewhere" {
+	mkdir label=linux
+	ln -s "$bin"/* label=linux
+	suite unusual <<-'.'
+	@ test "unusual" {
+		cluster_simulate --seeds 1 1 1 raft-node
+		cluster_start 1 raft-node
+		load_start --ops 20 --history "$BATS_TEST_TMPDIR/own"
+		set -C
+		assert_converged
+		assert_converged
+	}
+	.
+	suites FAULTLINE_BIN="$PWD/label=linux" unusual
+	assert_all_passed
+}
+
+@test "a failed simulation that has used much of BATS_TEST_TIMEOUT keeps its evidence without shrinking" {
+	suite late <<-'.'
+	@ test "late" {
+		SECONDS=2500
+		cluster_simulate --load '--mix read,write --think 100ms' 1 2 ./planted.py node unconnected -- --virtual
+	}
+	.
+	suites BATS_TEST_TIMEOUT=10000 late
+	assert_one_page
+	refute_regex "$page" /seed-
+}

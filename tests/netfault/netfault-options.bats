@@ -114,7 +114,7 @@ each_is_a_usage_error() {
 		case $option in
 		--peer | --group | --client | --tcp | --relay) argument=0=unix:x ;;
 		--link) argument='a>b:loss=1' ;;
-		--delay | --drain | --until | --every | --heal-after | --calm | --look-cost | --shrink) argument=1s ;;
+		--delay | --drain | --until | --every | --heal-after | --calm | --look-cost | --shrink | --budget) argument=1s ;;
 		--rate) argument=1mbit ;;
 		--plan | --check-plan | --rights) argument=/dev/null ;;
 		--nemesis) argument=loss ;;

@@ -99,7 +99,7 @@ add_joiner() {
 		kv -s unix:others leave n3 && sleep 3 && kv -s unix:others put a b
 		kv -s unix:net,unix:others wait caught-up && kv wait caught-up && echo done
 		kv status | jq -rs 'map(.id) | join(",")'
-		kv wait caught-up n3
+		kv -t 3s wait caught-up n3
 	.
 	assert_line --index 0 'done'
 	assert_line --index 1 n1,n2,n3
