@@ -120,8 +120,6 @@ partition_suite() {
 		cluster_simulate --seeds 1 1 1 raft-node
 		cluster_start 1 raft-node
 		load_start --ops 20 --history "$BATS_TEST_TMPDIR/own"
-		set -C
-		assert_converged
 		assert_converged
 	}
 	.

@@ -51,7 +51,8 @@ search() {
 	seeds=$(scaled 200 2)
 	run -0 search --seeds "1-$seeds" -- "$python" "$bugs/../nodes/raft.py"
 	assert_line --regexp "^$seeds seeds, none fails"
-	refute_output --partial 'until the end'
+	run -0 search --strict --seeds "1-$seeds" -- "$python" "$bugs/../nodes/raft.py"
+	assert_line "$seeds seeds, none fails"
 }
 
 # bats test_tags=long

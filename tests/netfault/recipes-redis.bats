@@ -46,10 +46,11 @@ repeats() {
 	loses_only_if_unsafe "./it's mine/recipe"
 }
 
-# shellcheck disable=SC2016 # the client's shell expands the variable
-@test "a recipe is strict, unless the options change its faults" {
-	run -1 faultline hosts-redis safe --seed 1 --client 'c2=[ "${FAULTLINE_STRICT-}" != 1 ]'
-	run -0 faultline hosts-redis safe --seed 1 --client 'c2=[ "${FAULTLINE_STRICT-}" != 1 ]' --calm 0s
+@test "a recipe is strict, unless the options change more than the search" {
+	run -0 faultline hosts-redis safe --seed 1 --keep strict
+	head -n 1 strict/trace | grep -e --strict
+	run -0 faultline hosts-redis safe --seed 1 --cal 0s
+	assert_line --partial 'the nemesis started no fault'
 }
 
 # bats test_tags=long

@@ -12,11 +12,11 @@ static bool is_loading(const struct maelstrom *m)
 	return m->phase == PHASE_LOAD || m->phase == PHASE_RETRY;
 }
 
-/* Only a strict run waits long enough to expect all final reads of a store. */
+/* Only a strict run waits long enough to expect all final reads of a store.  A follower may refuse them all. */
 static void check_final_reads(struct maelstrom *m)
 {
 	for (const struct op *op = m->client; op < m->client + m->options.nodes; op++)
-		if (m->workload->has_unread(m, op) && (m->options.strict || (!op->keys_read && !op->refusals)))
+		if (m->workload->has_unread(m, op) && (op->keys_read ? m->options.strict : !op->refusals))
 			maelstrom_warn(m, WARN_GAP, "no final read", "%s %s after the load, so its state is not checked: "
 				       "look for the cause in its log", node_of(m, op), op->keys_read ? "stopped serving reads" : "served no read");
 }
