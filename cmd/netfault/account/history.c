@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 enum { TYPE, F, KEY, VALUE, CODE, TIME, PROCESS, NODE, ADAPTER, OLDEST, FIELDS };
-enum { NAME_BYTES = 28 };
+enum { NAME_BYTES = 28, TARGETS_MAX = 1 << 16 };
 
 enum outcome { SERVED, REFUSED, FAILED };
 
@@ -148,17 +148,18 @@ static void count_at_target(const struct account *a, struct target *t, const str
 	t->successes = succeeded ? 0 : successes;
 }
 
-/* Returns the number of the line's target.  `key` is NULL for all keys. */
+/* Returns the number of the line's target, or INDEX_NONE if there are too many.  `key` is NULL for all keys. */
 static uint32_t find_target(struct account *a, const struct wire_value *f, const struct wire_value *key)
 {
-	const uint32_t known = a->targets.count;
-	const uint32_t number = must_number(&a->targets, &a->memory, hash_of_value(f) + (key ? 3 * hash_of_value(key) : 0));
+	const uint64_t hash = hash_of_value(f) + (key ? 3 * hash_of_value(key) : 0);
+	uint32_t number = numbering_find(&a->targets, hash);
 	struct target *t;
 
+	if (number != INDEX_NONE || a->targets.count == TARGETS_MAX)
+		return number;
+	number = must_number(&a->targets, &a->memory, hash);
 	MUST_RESERVE(a->target, a->target_room, a->targets.count);
 	t = &a->target[number];
-	if (number != known)
-		return number;
 	*t = (struct target){ .is_lock = wire_is(f, "acquire") };
 	snprintf(t->name, sizeof(t->name), "%.*s%s%.*s", (int)utf8_prefix(f->json.p, f->json.len, NAME_BYTES), f->json.p,
 		 key ? " on key " : "", key ? (int)utf8_prefix(key->json.p, key->json.len, NAME_BYTES) : 0, key ? key->json.p : "");
@@ -290,7 +291,7 @@ void account_read(struct account *a, const char *path, uint64_t origin_ns, uint6
 	if (stat(path, &st) || !S_ISREG(st.st_mode) || !(history = fopen(path, "re")))
 		return;
 	for (ssize_t len; (len = getline(&text, &room, history)) > 0; r.offset += (uint64_t)len)
-		read_line(&r, (struct wire_text){ text, strcspn(text, "\r\n") });
+		read_line(&r, (struct wire_text){ text, strcspn(text, a->options->cluster.workload ? "\n" : "\r\n") });
 	for (const struct operation *op = r.operation; op < r.operation + r.processes.count; op++) {
 		a->changing += op->is_pending && op->may_change;
 		a->coverage->counts.unknown += op->is_pending && op->may_change;
