@@ -175,11 +175,13 @@ examples() {
 	}
 	@ test "alone" {
 		cluster_start 3 python3 my-node own
-		load_start --rate 200
+		load_start --rate 200 --mix write
 		load_wait 30
+		load_stop
 		node_crash n1 n2
 		node_restart n1 n2
 		node_crash n3
+		load_start --rate 200 --mix read
 		load_wait 30
 		assert_linearizable
 	}

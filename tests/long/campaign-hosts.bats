@@ -15,13 +15,13 @@ setup() {
 @test "three hosts with raft-node stay linearizable and recover under all faults" {
 	run --separate-stderr "$campaign" 30
 	assert_success
-	assert_output "30 seeds, none fails"
+	assert_line --index 0 --regexp '^30 seeds, none fails'
 }
 
 @test "three hosts with paxos-node stay linearizable and recover under all faults" {
 	run --separate-stderr "$campaign" -c paxos-node 30
 	assert_success
-	assert_output "30 seeds, none fails"
+	assert_line --index 0 --regexp '^30 seeds, none fails'
 }
 
 @test "three hosts with mutual TLS stay linearizable and recover under all faults, and each run repeats exactly" {

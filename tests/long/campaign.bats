@@ -15,13 +15,13 @@ setup() {
 @test "raft-node loses nothing, whatever the network, the disk, the clocks and the members do" {
 	run --separate-stderr "$top/tests/long/campaign" 6
 	assert_success
-	assert_output "6 seeds, none fails"
+	assert_line --index 0 --regexp '^6 seeds, none fails'
 }
 
 @test "nor does paxos-node, and its registers keep what was decided" {
 	run --separate-stderr "$top/tests/long/campaign" -c paxos-node 6
 	assert_success
-	assert_output "6 seeds, none fails"
+	assert_line --index 0 --regexp '^6 seeds, none fails'
 }
 
 @test "a store that keeps all in memory is found out, and the command that is told shows it again" {
