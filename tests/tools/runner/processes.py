@@ -23,8 +23,10 @@ def descendants(pid, enters=lambda pid: True):
     """Returns the processes below pid. Omits those below a process for which `enters` is false."""
     found = children(pid)
     for process in found:
+        # A process can exec and fork meanwhile, so `enters` must see it after its children were listed.
+        below = children(process)
         if enters(process):
-            found += children(process)
+            found += below
     return found
 
 
