@@ -27,6 +27,11 @@ edn() {
 	done
 }
 
+@test "a kafka history that starts with the crash of a client is refused by name" {
+	run -3 lincheck < <(edn crash nil nil)
+	assert_output --partial 'kafka workload: convert them'
+}
+
 @test "a model program still gets the operations of a kafka history" {
 	edn send '[[:send 3 1]]' '[[:send 3 [0 1]]]' >history
 	run -0 lincheck --model 'sh -c "while read -r _; do echo true; done"' history

@@ -290,7 +290,7 @@ static int refuse_function(struct history *h, const struct wire_value *f)
 		object = h->options.object_of(name);
 	if (object)
 		return history_refuse(h, "f is \"%s\", which is an operation of a %s: use --model", name, object);
-	if (wire_is(f, "send"))
+	if (wire_is(f, "send") || wire_is(f, "crash"))
 		return refuse_kafka(h);
 	if (wire_is(f, "broadcast"))
 		return history_refuse(h, "no built-in model reads the broadcast workload: convert it to a set, as lincheck(1) describes");
