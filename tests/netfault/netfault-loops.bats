@@ -57,6 +57,11 @@ ring() {
 }
 
 # bats test_tags=long
+@test "a long computation passes under --virtual, although it hardly advances the clock" {
+	run -0 ring --virtual 1 600000
+}
+
+# bats test_tags=long
 @test "the chains of a closed-loop client do not add up" {
 	run -0 --separate-stderr netfault --lockstep --seed 1 --client 'c1=kvload -s - --mix write --ops 2000 --clients 1 -o /dev/null' \
 		-n 2 -- perl "$relay" 1 30 </dev/null

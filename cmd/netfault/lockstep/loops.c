@@ -48,17 +48,31 @@ uint32_t loops_received(struct loops *l, const struct router_end *from, const st
 	return from->role == ROUTER_SERVICE ? l->last_hops + 1 : l->all->cluster->network.traffic->hops;
 }
 
-static void add_name(struct loop_block *b, const struct process *p, struct wire_text text)
+static void add_body(struct loop_streak *s, const struct wire_line *line)
+{
+	struct wire_value value;
+	struct wire_text name;
+	struct wire_walk walk;
+	uint64_t hash = 0;
+
+	for (bool more = wire_walk_object(&walk, line->body); more && wire_walk_member(&walk, &name, &value);)
+		if (!wire_text_is(name, "msg_id") && !wire_text_is(name, "in_reply_to"))
+			hash = fault_stream(hash, "", value.json.p, value.json.len, "", 0).key;
+	for (size_t i = 0; i < s->bodies; i++)
+		if (s->body[i] == hash)
+			return;
+	if (s->bodies < LOOPS_BODIES_MAX)
+		s->body[s->bodies++] = hash;
+}
+
+static void add_name(struct loop_block *b, const struct process *p, const struct wire_line *line)
 {
 	static const char more[] = ", ...";
 	const size_t len = strlen(b->names);
 	char name[LOOPS_NAMES_BYTES];
-	struct wire_line line;
 
-	if (message_parse(&line, text.p, text.len))
-		return;
-	snprintf(name, sizeof(name), "'%.*s' from %s to %.*s", (int)least(line.type.len, TYPE_BYTES), line.type.p, p->end->name,
-		 (int)line.dest.len, line.dest.p);
+	snprintf(name, sizeof(name), "'%.*s' from %s to %.*s", (int)least(line->type.len, TYPE_BYTES), line->type.p, p->end->name,
+		 (int)line->dest.len, line->dest.p);
 	if (strstr(b->names, name) || strstr(b->names, more))
 		return;
 	if (len + strlen(name) + 2 * sizeof(more) > sizeof(b->names))
@@ -96,10 +110,12 @@ static bool is_clock_stuck(struct loops *l)
 {
 	const uint64_t now_ns = l->all->run->now_ns, spent_ns = now_ns - l->streak.paced_from_ns;
 	const uint64_t left_ns = later(l->agenda->until_ns, now_ns) - now_ns;
+	/* Lockstep nodes are quick, so they may use long chains of any kind. */
+	const bool may_end = l->streak.bodies == LOOPS_BODIES_MAX || !l->all->run->options->virtual_time.simtime;
 
 	l->streak.paced_from_ns = now_ns;
-	/* Lockstep nodes are quick, so they may use long chains.  The runs that shrink a failure have a smaller window. */
-	if (!l->all->run->options->virtual_time.simtime && l->window == WINDOW && l->streak.messages < MESSAGES_MAX)
+	/* The runs that shrink a failure have a smaller window. */
+	if (may_end && l->window == WINDOW && l->streak.messages < MESSAGES_MAX)
 		return false;
 	return spent_ns < SLOW_NS * l->window && left_ns / (MESSAGES_MAX / BLOCK) >= spent_ns / (l->window / BLOCK);
 }
@@ -136,14 +152,17 @@ static void end_block(struct loops *l, const struct process *p)
 void loops_sent(struct loops *l, const struct process *p, struct wire_text line, uint32_t hops)
 {
 	struct loop_block *b = &l->block;
+	struct wire_line sample;
 
 	l->last_hops = hops;
 	if (hops < HOPS_MIN || p->run->over)
 		return;
 	if (hops > b->hops_max)
 		b->hops_max = hops;
-	if (++b->messages % SAMPLE_STEP == 0 && l->streak.messages)
-		add_name(b, p, line);
+	if (++b->messages % SAMPLE_STEP == 0 && l->streak.messages && !message_parse(&sample, line.p, line.len)) {
+		add_name(b, p, &sample);
+		add_body(&l->streak, &sample);
+	}
 	if (b->messages < BLOCK)
 		return;
 	end_block(l, p);

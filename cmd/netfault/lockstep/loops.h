@@ -4,14 +4,15 @@
  * Each message has a number of hops: 1 if a timer or a client has caused it, and otherwise one more than the message that
  * its sender was handling.  The network carries that number in traffic.hops.  Messages with few hops are never part of a loop,
  * which exempts bursts and timers.  The others are examined in blocks.  A streak is a series of blocks with few requests of
- * clients, in which the hops do not decrease or many messages wait.
+ * clients, in which the hops do not decrease or many messages wait.  A streak repeats itself if its messages have few
+ * different bodies.  Any other streak may be a long computation, so it gets more time.
  */
 #ifndef NETFAULT_LOCKSTEP_LOOPS_H
 #define NETFAULT_LOCKSTEP_LOOPS_H
 
 #include "cmd/netfault/lockstep/turn/agenda.h"
 
-enum { LOOPS_NAMES_BYTES = 256 };
+enum { LOOPS_NAMES_BYTES = 256, LOOPS_BODIES_MAX = 256 };
 
 struct loop_block {
 	uint32_t messages, requests, hops_max;
@@ -22,6 +23,8 @@ struct loop_streak {
 	uint64_t messages, paced_from_ns;       /* the second: the start of the current window */
 	size_t first_backlog;           /* the bytes of the messages that waited after its first block */
 	uint32_t first_hops, last_hops;         /* hops_max of its first and its latest block */
+	uint64_t body[LOOPS_BODIES_MAX];        /* the different hashes of its sampled messages */
+	size_t bodies;
 };
 
 struct loops {
