@@ -4,14 +4,11 @@
 # bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/planted.py
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
+load ../lib/setup
 
 setup() {
-	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	cd "$BATS_TEST_TMPDIR" || return
-	cp "$BATS_TEST_DIRNAME/../fixtures/nodes/planted.py" .
+	common_setup
+	cp "$top/tests/fixtures/nodes/planted.py" .
 	echo '{"at":"1s","type":"pause","node":"n1","for":"1s"}' >plan
 	: >operations
 	process=0

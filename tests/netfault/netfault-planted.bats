@@ -5,14 +5,11 @@
 # bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault simtime spacetime tests/fixtures/nodes/planted.py
 
-bats_require_minimum_version 1.5.0
-bats_load_library bats-support
-bats_load_library bats-assert
+load ../lib/setup
 
 setup() {
-	export PATH="${FAULTLINE_BIN:-$BATS_TEST_DIRNAME/../../build/bin}:$PATH" LC_ALL=C
-	cd "$BATS_TEST_TMPDIR" || return
-	cp "$BATS_TEST_DIRNAME/../fixtures/nodes/planted.py" .
+	common_setup
+	cp "$top/tests/fixtures/nodes/planted.py" .
 	: >plan
 }
 
@@ -145,6 +142,11 @@ pair() {
 	workload=g-set:clients=2 pair workload read-only '--strict: writes did not recover: '
 }
 
+@test "kafka: a log that refuses all commits after its restart" {
+	restart n0
+	workload=kafka:clients=2 pair workload never-commits '--strict: no commit: '
+}
+
 @test "unique-ids: a node that hangs after its restart" {
 	restart n2
 	workload=unique-ids:clients=2 pair workload follower-hangs '--strict: reads at n2 kept failing'
@@ -179,6 +181,16 @@ pair() {
 @test "hosts: a dead replica, which the adapter hides by a failover" {
 	restart n3
 	count=3 adapter=failover pair hosts never-listens '--strict: reads at n3 kept failing'
+}
+
+@test "hosts: a replica that refuses all requests, which the adapter hides by a failover" {
+	restart n3
+	count=3 adapter=failover pair hosts follower-refuses "--strict: reads or writes at n3 succeeded only with another"
+}
+
+@test "hosts: a replica that refuses writes, which the adapter hides by a failover" {
+	restart n2
+	count=3 adapter=failover pair hosts follower-read-only "--strict: reads or writes at n2 succeeded only with another"
 }
 
 @test "hosts: replicas that nobody reads" {

@@ -86,6 +86,21 @@ static bool only_reads(const struct account *a, const struct account_node *n)
 	return !n->writes.successes_after && n->reads.successes_after * a->writes > DOUBT_WRITES * a->reads && !writes_stalled(a, n);
 }
 
+/*
+ * Under --hosts, an error that makes the client retry elsewhere looks like a follower's redirect or a part of a quorum.  It is
+ * neither if two other nodes serve alone until the end.
+ */
+static bool is_bypassed(const struct account *a, const struct account_node *n)
+{
+	size_t readers = 0, writers = 0;
+
+	for (const struct account_node *other = a->node; other < a->node + a->nodes; other++) {
+		readers += other->reads.alone_ns && other->reads.alone_ns + STALL_NS >= n->reads.succeeded_ns;
+		writers += other->writes.alone_ns && other->writes.alone_ns + STALL_NS >= n->writes.succeeded_ns;
+	}
+	return (readers > 1 && works(&n->reads) && !n->reads.alone_ns) || (writers > 1 && works(&n->writes) && !n->writes.alone_ns);
+}
+
 static bool is_unread(const struct account *a, const struct account_node *n)
 {
 	return !n->reads.successes && !reads_stalled(a, n);
@@ -208,6 +223,9 @@ static void check_reads(struct account *a, struct buf *names)
 	if (list(a, is_unread, names))
 		add(a, CHANCE, "no read succeeded at %s, so not every replica was checked: spread the clients over the nodes "
 		    "(kvload --nodes), or name the nodes that must serve in --members", names->at);
+	if (list(a, is_bypassed, names))
+		add(a, SUSPICIOUS, "reads or writes at %s succeeded only with another node's reply %s, so the clients may have hidden "
+		    "errors: do not retry at another node, or name the nodes that must serve in --members", names->at, when(a));
 	/* If no write has succeeded either, that gap has the same cause.  But a search counts the seeds of each gap. */
 	stalled = list(a, is_unconfirmed, names);
 	if (stalled && (a->coverage->counts.writes_recovered || failure_is_wanted()))

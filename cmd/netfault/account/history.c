@@ -119,11 +119,20 @@ static unsigned count_at_node(struct account *a, size_t node, const struct opera
 	return outcome == FAILED ? 1 : REFUSAL_WEIGHT;
 }
 
+static void count_alone(struct account_node *n, const struct operation *op, struct moment end)
+{
+	if (op->effect & EFFECT_READ)
+		n->reads.alone_ns = end.earliest_ns;
+	if (op->effect & EFFECT_WRITE)
+		n->writes.alone_ns = end.earliest_ns;
+}
+
 /* A node that did not reply has failed, even if the client then succeeded at another one.  Returns as count_at_node does. */
 static unsigned count_at_nodes(struct account *a, const struct operation *op, struct moment end, enum outcome outcome)
 {
 	bool is_counted = false;
 	unsigned weight = 0;
+	size_t repliers = 0, replier = 0;
 
 	for (size_t i = 0; a->contacts.count && op->node == a->nodes && i < a->nodes; i++) {
 		const bool replied = account_had_contact(a, op->adapter, i, true, op->start.earliest_ns, end.latest_ns);
@@ -132,7 +141,11 @@ static unsigned count_at_nodes(struct account *a, const struct operation *op, st
 			continue;
 		weight = (unsigned)later(weight, count_at_node(a, i, op, end, replied ? outcome : FAILED));
 		is_counted |= replied || outcome != SERVED;
+		repliers += replied;
+		replier = replied ? i : replier;
 	}
+	if (repliers == 1 && outcome == SERVED && follows_faults(a, end))
+		count_alone(&a->node[replier], op, end);
 	return is_counted ? weight : count_at_node(a, a->nodes == 1 ? 0 : op->node, op, end, outcome);
 }
 

@@ -13,6 +13,7 @@ struct tally {
 	bool succeeded_before;          /* the first fault */
 	uint64_t successes_after;       /* the end of the last fault */
 	uint64_t succeeded_ns;          /* the last success */
+	uint64_t alone_ns;              /* the last success after the faults in which no other node replied; or 0 */
 	/* The failures that started after that success and after the last fault: */
 	uint64_t failures, failing_from_ns, failing_until_ns;
 	uint64_t failing_line;          /* of the history: the invocation of the first one */

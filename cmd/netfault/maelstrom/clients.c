@@ -171,7 +171,8 @@ static void complete_ok(struct maelstrom *m, struct op *op, const struct buf *co
 	}
 	m->client[op->node].has_served = true;
 	if (op->is_probe) {
-		op->probed |= effect_of(wire_text_of(op->f), strcmp(op->f, "txn") ? wire_text_of("") : invoke_value(op));
+		if (!op->again)
+			op->probed |= effect_of(wire_text_of(op->f), strcmp(op->f, "txn") ? wire_text_of("") : invoke_value(op));
 		op->free_ns = m->now_ns + probe_ns;
 	}
 	if (!op->is_measured)

@@ -47,7 +47,7 @@ struct op {
 	int64_t value, key, from;
 	int step;                       /* the index of the request within the operation */
 	const char *next;               /* the type of the request to send, a constant; NULL while it is in flight */
-	bool again;                     /* this final read is repeated after a pause */
+	bool again;                     /* this final read or probe is repeated after a pause */
 	bool new_key;                   /* the key may not exist, so error 22 does not show that it has a value */
 	struct buf invoke;              /* the fields of its history line, such as `"value":3` */
 };

@@ -243,7 +243,8 @@ static void continue_poll(struct maelstrom *m, struct op *op)
 	}
 	if (moved && (behind || !op->last))
 		request_offsets(m, op, !op->last);
-	op->again = behind && m->now_ns < m->since_ns + m->options.rest_ns + m->options.timeout_ns;
+	if (op->last)
+		op->again = behind && m->now_ns < m->since_ns + m->options.rest_ns + m->options.timeout_ns;
 }
 
 /* The history records a poll even if its commit fails. Keys that the client did not request are ignored. */
@@ -276,15 +277,24 @@ static const char *handle_poll(struct maelstrom *m, struct op *op, const struct 
 	return NULL;
 }
 
+static bool is_committing(const struct op *op)
+{
+	return op->step && !op->last;
+}
+
 static const char *handle_reply(struct maelstrom *m, struct op *op, const struct wire_line *line,
 				struct buf *completion)
 {
 	const struct reader *r = reader_of(m, op);
 	struct kafka *k = m->self;
 
+	if (is_committing(op))
+		k->failed_commits = 0;
+	/* The probes continue until a commit has succeeded. */
+	op->again = op->is_probe && k->failed_commits;
 	if (*op->f == 's')
 		return handle_send(m, op, line, completion);
-	if (!op->step || op->last)
+	if (!is_committing(op))
 		return *op->f == 'a' ? handle_assign(m, op, line) : handle_poll(m, op, line);
 	for (size_t i = 0; i < r->places; i++)
 		k->log[r->place[i].log].has_commit |= r->place[i].moved && r->place[i].next - 1 > 1;
@@ -296,6 +306,7 @@ static void handle_failure(struct maelstrom *m, const struct op *op, bool is_unk
 {
 	struct kafka *k = m->self;
 
+	k->failed_commits += is_committing(op);
 	if (is_unknown && !op->last)
 		reader_of(m, op)->places = 0;
 	if (*op->f == 's' && !is_unknown)

@@ -37,6 +37,7 @@ struct kafka {
 	int64_t *open;                  /* logs that messages are sent to */
 	struct reader *reader;          /* by client */
 	uint64_t chances;               /* how often the committed offset of a log with `has_commit` was requested */
+	uint64_t failed_commits;        /* since the last one that succeeded */
 	bool listed;                    /* a list has had a commit */
 };
 
