@@ -78,6 +78,8 @@ static void warn_refused(const struct probing *all)
 	if (!all->succeeded) {
 		warn("no write succeeded after the load, so the system has not recovered; read the servers' logs, or wait "
 		     "longer with --recovery");
+		if (l->options->exec && all->prober->client->op.key == WORKLOAD_PROBE_KEY)
+			warn("'%s': the probes write to key %d: does the adapter accept that key?", l->options->exec, WORKLOAD_PROBE_KEY);
 		return;
 	}
 	for (const struct prober *p = all->prober; p < all->prober + all->count; p++) {

@@ -180,6 +180,7 @@ replicas() {
 	replicas 'case $key in 268435456) echo fail ;; *) echo ok ;; esac'
 	run -1 virtual --strict --stay --clients 2 --mix write --ops 1
 	assert_output --partial "no write succeeded after the load"
+	assert_output --partial "the probes write to key 268435456"
 	FAULTLINE_STRICT=1 run -0 virtual --stay --clients 2 --mix write --ops 1
 }
 
