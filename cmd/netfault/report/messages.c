@@ -234,7 +234,7 @@ static uint64_t clock_difference(const struct report *r, const struct report_his
 	return difference_ns;
 }
 
-/* A request reaches netfault after its invoke event, so the largest difference has the least delay in it. */
+/* Each attempt reads the whole trace, and the first requests of a load have the same delay.  So one request is enough. */
 bool messages_align(struct report *r)
 {
 	uint64_t last_load = 0, base_ns = 0;
@@ -245,10 +245,10 @@ bool messages_align(struct report *r)
 	for (struct report_history h = report_history(r); report_next(&h, 0);) {
 		const uint64_t client = h.process % LOAD_PROCESSES;
 
-		if (h.process / LOAD_PROCESSES != last_load || client >= ALIGNED_CLIENTS || seen[client])
+		if (base_ns || h.process / LOAD_PROCESSES != last_load || client >= ALIGNED_CLIENTS || seen[client])
 			continue;
 		seen[client] = true;
-		base_ns = later(base_ns, clock_difference(r, &h));
+		base_ns = clock_difference(r, &h);
 	}
 	r->base_ns = base_ns;
 	return base_ns;

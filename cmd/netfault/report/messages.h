@@ -1,7 +1,7 @@
 /*
  * messages: selects a few messages from the trace of a report, each with its outcome and its reply.
  *
- * kvload's history names neither clients nor nodes, and has its own clock.  So this module also finds an operation's
+ * kvload's history does not name its clients, and has its own clock.  So this module also finds an operation's
  * request in the trace.
  */
 #ifndef REPORT_MESSAGES_H
