@@ -131,10 +131,30 @@ partition_suite() {
 	suite late <<-'.'
 	@ test "late" {
 		SECONDS=2500
-		cluster_simulate --load '--mix read,write --think 100ms' 1 2 ./planted.py node unconnected -- --virtual
+		cluster_simulate --shrink 10s --load '--mix read,write --think 100ms' 1 2 ./planted.py node unconnected -- --virtual
 	}
 	.
 	suites BATS_TEST_TIMEOUT=10000 late
 	assert_one_page
 	refute_regex "$page" /seed-
+}
+
+@test "a plain simulation that fails runs once, and its evidence joins the user's files of the same names" {
+	local kept=faultline-failures/plain/1-plain
+	suite plain <<-'.'
+	@ test "plain" {
+		cluster_simulate --load "--mix read,write --think 100ms --output $PWD/load.json" 1 2 ./planted.py node unconnected -- --virtual
+	}
+	teardown() {
+		rm load.json
+	}
+	.
+	mkdir -p $kept
+	echo mine | tee $kept/{index,player}.html
+	suites plain
+	assert_one_page
+	assert_equal "$page" "$PWD/$kept/faultline-index.html"
+	assert_equal "$(cat $kept/{index,player}.html)" $'mine\nmine'
+	assert_line --partial 'give cluster_simulate --shrink'
+	assert [ ! -e load.json ]
 }

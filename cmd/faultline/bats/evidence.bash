@@ -44,7 +44,7 @@ faultline_can_keep() {
 	local _file
 	[ -e "$_kept" ] || [ -L "$_kept" ] || return 0
 	[ -n "$1" ] && [ -d "$_kept" ] && [ ! -L "$_kept" ] && [ -w "$_kept" ] || return 1
-	for _file in "$1"/* message index.html picture.svg why.svg player.html .faultline-files; do
+	for _file in "$1"/* message faultline-index.html .faultline-files; do
 		[ ! -e "$_kept/${_file##*/}" ] && [ ! -L "$_kept/${_file##*/}" ] || return 1
 	done
 }
@@ -58,6 +58,20 @@ faultline_make_room() {
 	done
 	until faultline_can_keep "${1-}"; do
 		_kept=$_first.$((++_number))
+	done
+}
+
+# faultline_spare_files SOURCE: drops the parts of the page whose names the user's files have in `_kept`, and renames `_page`.
+faultline_spare_files() {
+	local _file
+	for _file in index.html picture.svg why.svg player.html; do
+		[[ -e $1/$_file && (-e $_kept/$_file || -L $_kept/$_file) ]] || continue
+		if [ "$_file" = "$_page" ]; then
+			_page=faultline-$_file
+			command mv "$1/$_file" "$1/$_page"
+		else
+			command rm "$1/$_file"
+		fi
 	done
 }
 

@@ -421,6 +421,7 @@ faultline_keep() {
 	faultline_make_room "$faultline_dir"
 	[ ${#faultline_failed_seeds[@]} -eq 0 ] || faultline_write_shrunk_pages
 	[ -n "$_shrunk" ] || faultline_write_page "$faultline_dir" "$_verdict" '' "$(faultline_rerun_command)" message
+	faultline_spare_files "$faultline_dir"
 	if command mkdir -p "$_kept" && command find "$faultline_dir" -mindepth 1 -maxdepth 1 \
 		\( -type f -o -name 'seed-*' -o -name inputs \) -exec cp -R -t "$_kept" {} +; then
 		faultline_tell_kept | command tee "$_kept/message"
@@ -444,13 +445,14 @@ faultline_draw() {
 # What is where, and what to do with it.
 faultline_tell_kept() {
 	echo "faultline: kept in $_kept:"
-	command ls "$_kept" | command sed '/^index\.html$/d; s/^/  /'
+	command ls "$_kept" | command sed '/index\.html$/d; s/^/  /'
 	echo 'faultline: to rerun the test with its seed, read the trace, and recheck the history:'
 	echo "  $(faultline_rerun_command)"
 	[ ! -e "$_kept/trace" ] || echo "  spacetime --text $(faultline_quoted "$_kept/trace")"
 	[ ! -e "$_kept/history" ] || echo "  lincheck <$(faultline_quoted "$_kept/history")"
 	[ -z "$_from" ] || echo "faultline: the diagram shows only the end of the trace, from $_from ms"
 	[ -z "$_shrunk" ] || printf '%s\n' "$_shrunk"
+	[[ ! -e $_kept/witness || ${#faultline_failed_seeds[@]} -gt 0 ]] || echo 'faultline: to shrink the run, give cluster_simulate --shrink 30s'
 	echo 'faultline: the last lines of standard error:'
 	faultline_all_last_words
 	[ ! -e "$_kept/$_page" ] || echo "faultline: the report is $_kept/$_page"

@@ -4,6 +4,8 @@
 # A search first runs without shrinking, and its first failing run takes the place of a single simulation.  The teardown shrinks
 # that run, so a test that expects the failure does not wait.  Each shrunk run is kept in a directory seed-N.
 
+faultline_shrink_seconds=30
+
 # Moves the options of the search from `_options` to `_range`, `_search` and the variables for the teardown.
 faultline_take_search_options() {
 	local _others=() IFS=' '
@@ -24,7 +26,6 @@ faultline_take_search_options() {
 		shift
 	done
 	_options=("${_others[@]}")
-	if [ -n "$_range" ]; then faultline_shrink_seconds=30; else faultline_shrink_seconds=10; fi
 	[[ -z $_range || " ${_options[*]} " != *\ --keep[\ =]* ]] ||
 		faultline_fail 'cluster_simulate: --seeds and --keep do not go together: set FAULTLINE_KEEP instead'
 }
