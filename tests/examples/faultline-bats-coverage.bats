@@ -42,6 +42,26 @@ partition_suite() {
 	assert_heading 'the history is not linearizable'
 }
 
+@test "a final read is not mistaken for the load's first request when the faults are dated" {
+	suite dated <<-'.'
+	FAULTLINE_STRICT=1
+	@ test "dated" {
+		cluster_start 2 ./planted.py node none
+		load_start --keys 1 --mix write --ops 5
+		load_wait
+		load_start --keys 1 --mix read --rate 200
+		load_wait 50
+		net isolate n2
+		net heal
+		load_wait 50
+		load_stop
+		FAULTLINE_STRICT=0 assert_linearizable
+	}
+	.
+	suites dated
+	assert_line --regexp '^# faultline: [0-9]+ operations succeeded: [0-9]{2,} before'
+}
+
 @test "a strict test of a correct store spreads its load, and prints one line" {
 	suite correct <<-'.'
 	FAULTLINE_STRICT=1

@@ -223,11 +223,13 @@ static uint64_t clock_difference(const struct report *r, const struct report_his
 {
 	struct messages *all = messages_read(r, (struct message_filter){ .only_requests = true, .only_first = true, .invoke = invoke });
 	uint64_t difference_ns = 0;
+	char ending[MESSAGE_WORD_BYTES];
 
+	snprintf(ending, sizeof(ending), "-%ju", (uintmax_t)(invoke->process % LOAD_PROCESSES));
 	for (const struct message *m = all->message; m < all->message + all->count; m++) {
 		const char *dash = strrchr(m->src, '-');
 
-		if (dash && strtoull(dash + 1, NULL, 10) == invoke->process % LOAD_PROCESSES && invoke->time_ns > m->sent_ns)
+		if (dash && !strcmp(dash, ending) && invoke->time_ns > m->sent_ns)
 			difference_ns = invoke->time_ns - m->sent_ns;
 	}
 	free(all);
