@@ -3,7 +3,7 @@
  * probes, which are writes that show whether the system accepts changes again.
  *
  * No probe starts before all reads have ended, because a write can repair a replica that has diverged.  A standby may
- * refuse every probe, so only a run without any successful probe has a gap.
+ * refuse every probe.  So a run has a gap only if no probe succeeds, or if a node accepts some but not all of its probes.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -17,15 +17,16 @@ enum {
 	LANE_KEYS = 100, LANES_MAX = 64,        /* a node gets one client per LANE_KEYS keys */
 	PROBE_MS = 3000, PROBE_ATTEMPTS = 5,    /* the least for a node that refuses its probes */
 	SUSPECT_FAILURES = 8,           /* of the last writes: the load's own keys may be what refuses them */
+	SUSPECT_REFUSALS = 3,           /* of one key among several */
 };
 
 /* The probes of one node or adapter. */
 struct prober {
 	struct client *client;
-	uint32_t attempts;
+	uint32_t attempts, successes;
 	uint64_t retry_ns;
 	bool unserved;                  /* its final reads were given up */
-	bool probing, succeeded;
+	bool probing, done;
 };
 
 struct probing {
@@ -40,7 +41,19 @@ struct probing {
 
 static uint64_t deadline_ns(const struct probing *all, const struct prober *p)
 {
-	return all->succeeded && (p->unserved || p->attempts > PROBE_ATTEMPTS) ? all->brief_ns : all->limit_ns;
+	return all->succeeded && !p->successes && (p->unserved || p->attempts > PROBE_ATTEMPTS) ? all->brief_ns : all->limit_ns;
+}
+
+static void start_probe(struct load *l, struct prober *p)
+{
+	const bool has_suspect = l->failed_writes >= SUSPECT_FAILURES ||
+				 (l->key_refusals >= SUSPECT_REFUSALS && l->options->workload.keys > 1);
+
+	p->probing = workload_probe(l->workload, &p->client->op, p->successes, has_suspect ? &l->failed_key : NULL);
+	p->done = !p->probing;
+	p->attempts++;
+	if (p->probing)
+		operation_start_unmeasured(l, p->client);
 }
 
 /* Starts the probes that are due.  Returns the time of the next step, or LOAD_NEVER at the end. */
@@ -53,20 +66,17 @@ static uint64_t step(struct probing *all)
 		if (!p->probing || client_is_busy(p->client))
 			continue;
 		p->probing = false;
-		p->succeeded = !p->client->failing;
-		p->retry_ns = l->now + FINAL_RETRY_MS * LOAD_MS;
-		all->succeeded |= p->succeeded;
+		p->successes += !p->client->failing;
+		p->retry_ns = l->now + (p->client->failing ? FINAL_RETRY_MS * LOAD_MS : 0);
+		all->succeeded |= p->successes > 0;
 	}
 	for (struct prober *p = all->prober; p < all->prober + all->count; p++) {
-		if (p->succeeded || l->now >= deadline_ns(all, p))
+		if (p->done || l->now >= deadline_ns(all, p))
 			continue;
-		if (!p->probing && l->now >= p->retry_ns) {
-			p->probing = true;
-			p->attempts++;
-			workload_probe(l->workload, &p->client->op, l->failed_writes >= SUSPECT_FAILURES ? &l->failed_key : NULL);
-			operation_start_unmeasured(l, p->client);
-		}
-		due_ns = earlier(due_ns, p->probing ? deadline_ns(all, p) : earlier(p->retry_ns, deadline_ns(all, p)));
+		if (!p->probing && l->now >= p->retry_ns)
+			start_probe(l, p);
+		if (!p->done)
+			due_ns = earlier(due_ns, p->probing ? deadline_ns(all, p) : earlier(p->retry_ns, deadline_ns(all, p)));
 	}
 	return due_ns;
 }
@@ -79,13 +89,17 @@ static void warn_refused(const struct probing *all)
 		warn("no write succeeded after the load, so the system has not recovered; read the servers' logs, or wait "
 		     "longer with --recovery");
 		if (l->options->exec && all->prober->client->op.key == WORKLOAD_PROBE_KEY)
-			warn("'%s': the probes write to key %d: does the adapter accept that key?", l->options->exec, WORKLOAD_PROBE_KEY);
+			warn("'%s': the probes write to key %d and above: does the adapter accept such keys?", l->options->exec, WORKLOAD_PROBE_KEY);
 		return;
 	}
 	for (const struct prober *p = all->prober; p < all->prober + all->count; p++) {
-		if (p->succeeded || p->unserved)
+		if (p->done || p->unserved)
 			continue;
-		if (l->lanes)
+		l->result->has_gap |= p->successes > 0;
+		if (p->successes)
+			warn("the probe '%s' of key %ju kept failing, although other probes succeeded; read the servers' logs",
+			     workload_kind_name[p->client->op.kind], (uintmax_t)p->client->op.key);
+		else if (l->lanes)
 			warn("node '%s' accepted no write after the load, which is correct only for a standby",
 			     l->dest[p->client->dest].node);
 		else
@@ -101,7 +115,7 @@ static void probe(struct load *l, uint64_t start_ns, const sigset_t *signals)
 	const uint32_t lanes = l->lanes ? l->lanes : 1;
 	struct probing all = { .load = l, .count = l->options->clients / lanes, .brief_ns = l->now + PROBE_MS * LOAD_MS };
 
-	if (!workload_probe(l->workload, &l->finder->op, NULL))
+	if (!workload_probe(l->workload, &l->finder->op, 0, NULL))
 		return;
 	all.limit_ns = latest(earlier(l->now, start_ns + patience_ns) + patience_ns, all.brief_ns);
 	all.prober = must_calloc(all.count, sizeof(*all.prober));

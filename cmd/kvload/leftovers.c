@@ -74,7 +74,7 @@ void leftovers_check(struct leftovers *s, const struct op *op, const struct answ
 	struct json_scan why;
 
 	/* Only the final read of a counter is a check, and a sum is not one of the written values. */
-	if (!s->changes || s->found || (op->phase == PHASE_FINAL && op->kind == WORKLOAD_CHECK))
+	if (!s->changes || s->found || op->phase == PHASE_PROBE || (op->phase == PHASE_FINAL && op->kind == WORKLOAD_CHECK))
 		return;
 	if (op->kind == WORKLOAD_READ && a->read.p)
 		s->found = is_foreign(s, op->key, wire_alone(a->read.p, a->read.len, &why));

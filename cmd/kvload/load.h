@@ -75,7 +75,7 @@ struct load_result {
 	uint64_t error[LOAD_CODES];     /* answers, by code */
 	uint64_t seconds_ns;            /* from the first measured operation to the last answer */
 	uint64_t gap_ns;                /* the longest time without an answer of the store */
-	bool has_gap;                   /* a strict run has warned that a node did not serve, or that no probe succeeded */
+	bool has_gap;                   /* a strict run has warned that a node did not serve, or that probes failed */
 	bool leftovers;                 /* a key had a value that this run did not write: see leftovers.h */
 	char first_src[WIRE_NAME_BYTES_MAX + 8];        /* who asked first; empty: nobody */
 	double first_s;                 /* when, in seconds from the beginning of the measurement */

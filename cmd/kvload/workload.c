@@ -213,10 +213,10 @@ static void put_digits(char *out, size_t len, uint64_t x)
 	}
 }
 
-/* The key of the probes keeps all its digits, and has room for a letter. */
+/* The key of a probe keeps all its digits, and has room for a letter. */
 static size_t key_bytes(const struct workload *w, uint32_t key)
 {
-	size_t least = key == WORKLOAD_PROBE_KEY ? PROBE_KEY_DIGITS + !w->options.adapter : 0;
+	size_t least = key >= WORKLOAD_PROBE_KEY ? PROBE_KEY_DIGITS + !w->options.adapter : 0;
 
 	return w->options.key_bytes > least ? w->options.key_bytes : least;
 }

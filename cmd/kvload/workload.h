@@ -43,7 +43,7 @@ enum {
 	WORKLOAD_KEY_BYTES_MAX = 1 << 10,
 	WORKLOAD_VALUE_BYTES_MAX = 1 << 20,
 	WORKLOAD_KEYS_MAX = 1 << 28,
-	WORKLOAD_PROBE_KEY = WORKLOAD_KEYS_MAX,        /* no load uses it */
+	WORKLOAD_PROBE_KEY = WORKLOAD_KEYS_MAX,        /* the first of the probes' keys, which no load uses */
 	WORKLOAD_TXN_OPS_MAX = 64,
 	WORKLOAD_LIST_APPENDS = 256,
 	WORKLOAD_ADAPTER_APPENDS = 32,
@@ -148,10 +148,11 @@ uint32_t workload_objects(const struct workload *, uint32_t key);
 /* Makes the operation a read of that object of the key.  A queue gets a dequeue, a stream a poll, and a lock a lock. */
 void workload_read(struct workload *, struct op *, uint32_t key, uint32_t object);
 /*
- * Makes the operation a write.  It overwrites nothing of any load, unless `suspect` is the key of a register to write.  Returns
- * false if the mix has no writes.
+ * Makes the operation a client's probe with this number, from 0.  The probes write to several keys, so that they reach several
+ * shards, and end with a cas if the mix has one.  They overwrite nothing of any load, unless `suspect` is the key of a register
+ * to write last.  Returns false if there is no such probe.
  */
-bool workload_probe(struct workload *, struct op *, const uint32_t *suspect);
+bool workload_probe(struct workload *, struct op *, uint32_t number, const uint32_t *suspect);
 
 /* It is known to have happened. */
 void workload_done(struct workload *, const struct op *);

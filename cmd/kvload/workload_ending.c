@@ -2,6 +2,7 @@
 #include "cmd/kvload/workload_state.h"
 
 enum { PROBE_VALUES = 50000000 };       /* added to a probe's value, because the next load may continue the numbering */
+enum { PROBE_KEYS_MAX = 8 };
 
 static uint32_t count_lists(const struct workload *w, uint32_t key)
 {
@@ -58,21 +59,30 @@ void workload_read(struct workload *w, struct op *op, uint32_t key, uint32_t obj
 	}
 }
 
-bool workload_probe(struct workload *w, struct op *op, const uint32_t *suspect)
+bool workload_probe(struct workload *w, struct op *op, uint32_t number, const uint32_t *suspect)
 {
 	static const struct { enum workload_kind mixed, probe; } kinds[] = {
 		{ WORKLOAD_WRITE, WORKLOAD_WRITE }, { WORKLOAD_CAS, WORKLOAD_WRITE }, { WORKLOAD_TXN, WORKLOAD_TXN },
 		{ WORKLOAD_CHECK, WORKLOAD_TXN }, { WORKLOAD_APPEND, WORKLOAD_APPEND }, { WORKLOAD_ADD, WORKLOAD_ADD },
 		{ WORKLOAD_ENQUEUE, WORKLOAD_ENQUEUE }, { WORKLOAD_PUBLISH, WORKLOAD_PUBLISH },
 	};
+	const uint32_t keys = w->options.keys < PROBE_KEYS_MAX ? w->options.keys : PROBE_KEYS_MAX;
 
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
+	/* The cas expects the value of the previous probe.  A mismatch is a result too. */
+	if (number == keys && w->options.weight[WORKLOAD_CAS]) {
+		if (op->kind != WORKLOAD_CAS)
+			op->from = op->to;
+		op->kind = WORKLOAD_CAS;
+		op->to = ++w->value + PROBE_VALUES;
+		return true;
+	}
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds) && number < keys; i++) {
 		/* An adapter's queues or streams may exist only for the load's keys. */
-		uint32_t key = w->options.adapter && kinds[i].probe != WORKLOAD_WRITE ? 0 : WORKLOAD_PROBE_KEY;
+		uint32_t key = number + (w->options.adapter && kinds[i].probe != WORKLOAD_WRITE ? 0 : WORKLOAD_PROBE_KEY);
 
 		if (!w->options.weight[kinds[i].mixed])
 			continue;
-		if (suspect && kinds[i].probe == WORKLOAD_WRITE)
+		if (suspect && number == keys - 1 && kinds[i].probe == WORKLOAD_WRITE)
 			key = *suspect;
 		make_single(op, kinds[i].probe, (struct micro){ .does = MICRO_WRITES, .key = key, .to = ++w->value + PROBE_VALUES });
 		return true;

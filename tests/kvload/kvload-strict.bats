@@ -46,8 +46,8 @@ replicas() {
 		FAULTLINE_STRICT=1 simulate "$target"
 		grep -v '"final"\|"probe"' history | cmp - plain
 		cmp results plain-results
-		assert_equal "$(served final) $(served probe)" '{"n1":3,"n2":3,"n3":3} {"n1":1,"n2":1,"n3":1}'
-		assert_equal "$(jq -sc 'map(select(.probe).key) | unique' history)" '["0000000268435456"]'
+		assert_equal "$(served final) $(served probe)" '{"n1":3,"n2":3,"n3":3} {"n1":3,"n2":3,"n3":3}'
+		assert_equal "$(jq -sc 'map(select(.probe).key | tonumber) | unique' history)" '[268435456,268435457,268435458]'
 		assert_probes_come_last
 		assert_well_formed history
 		lincheck history
@@ -57,7 +57,7 @@ replicas() {
 @test "the ending of each mix passes the check" {
 	for mix in read,write,cas,delete cas txn append check read,write,append,check; do
 		simulate "--strict --key-bytes 2 --mix $mix"
-		assert_equal "$(<status) $(served probe)" '0 {"n1":1,"n2":1,"n3":1}'
+		assert_regex "$(<status) $(served probe)" '^0 ."n1":[34],"n2":[34],"n3":[34].$'
 		run -1 grep kvload log
 		lincheck history
 	done
@@ -121,7 +121,7 @@ replicas() {
 	chmod +x node
 	timeout 300 netfault --virtual --scratch --seed 1 --no-hints -n 3 --client "c1=kvload -s - --strict --to n1 --keys 2 \
 		--ops 4 --history $PWD/history" -- "$PWD/node" </dev/null
-	assert_equal "$(served final) $(served probe)" '{"n1":2,"n2":2,"n3":2} {"n1":1,"n2":1,"n3":1}'
+	assert_equal "$(served final) $(served probe)" '{"n1":2,"n2":2,"n3":2} {"n1":2,"n2":2,"n3":2}'
 }
 
 @test "SIGUSR1 ends the load of a strict run, and starts the ending" {
@@ -134,7 +134,7 @@ replicas() {
 	wait $! || status=$?
 	kill "$net"
 	wait "$net" || true
-	assert_equal "$status $(served final) $(served probe)" '0 {"n1":3,"n2":3,"n3":3} {"n1":1,"n2":1,"n3":1}'
+	assert_equal "$status $(served final) $(served probe)" '0 {"n1":3,"n2":3,"n3":3} {"n1":3,"n2":3,"n3":3}'
 	lincheck history
 }
 
@@ -182,6 +182,21 @@ replicas() {
 	assert_output --partial "no write succeeded after the load"
 	assert_output --partial "the probes write to key 268435456"
 	FAULTLINE_STRICT=1 run -0 virtual --stay --clients 2 --mix write --ops 1
+}
+
+@test "a system that refuses only cas or one probe's key fails under --strict, and a mismatch is a result" {
+	replicas 'case $f$key in $DEAD) echo fail ;; cas*) echo mismatch ;; *) echo ok ;; esac'
+	DEAD=none run -0 virtual --strict --stay --mix write,cas --ops 1
+	DEAD='cas*' run -1 virtual --strict --stay --mix write,cas --ops 1
+	assert_output --partial "the probe 'cas' of key 268435458 kept failing"
+	DEAD=write268435457 run -1 virtual --strict --stay --mix write --ops 1
+	assert_output --partial "the probe 'write' of key 268435457 kept failing"
+}
+
+@test "a register that has refused its last writes gets the last probe" {
+	replicas 'case $f$key in write1) echo fail ;; *) echo ok ;; esac'
+	run -1 virtual --strict --stay --mix write --ops 30
+	assert_output --partial "the probe 'write' of key 1 kept failing"
 }
 
 @test "the probes of sets, queues and lists keep two loads in a row checkable" {
