@@ -118,6 +118,35 @@ account() {
 	assert_line --partial -- '--strict: "cas" did not recover'
 }
 
+@test "a kind of write that is refused briefly at the end is a warning" {
+	serve 500
+	serve 2900
+	for at in 3000 3100 3200 3300; do
+		op $at n1 cas fail '[1,2]' '' '"code":11'
+		serve $((at + 20))
+	done
+	run -0 account
+	assert_line --partial 'warning: "cas" was still failing when the run ended: use --strict'
+}
+
+@test "a node without writes after the last fault is suspicious for its reads in the load, but not for final reads" {
+	local field
+	for field in final other; do
+		: >operations
+		serve 500
+		for at in {3000..3900..100}; do
+			op "$at" n1 write ok 1
+			op "$at" n1 write ok 1
+			op "$at" n2 read ok
+		done
+		sed -i '/"read".*"n2"/s/^{/{"'$field'":true,/' operations
+		op 4000 n1 read ok
+		run account --strict
+		[ $field = other ] || assert_success
+	done
+	assert_line --partial -- '--strict: no write succeeded at n2 after the last fault, although reads did'
+}
+
 @test "a search warns of one seed in which writes failed after the last fault" {
 	serve 500
 	cp operations bad
@@ -146,7 +175,7 @@ account() {
 	serve 500
 	serve 3000
 	run -0 account
-	assert_line --regexp 'warning: no write succeeded after the last fault, .*--calm$'
+	assert_line --regexp 'warning: no write succeeded after the last fault, .*--calm'
 }
 
 @test "a verdict that rests almost only on unknown outcomes is a gap" {

@@ -36,7 +36,7 @@ workload() {
 
 hosts() {
 	timeout 300 netfault --hosts --seed 1 --plan plan -n "${count:-1}" --ready 'sleep 1' --until 90s "${@:2}" \
-		--client "c1=kvload --exec './planted.py adapter ${adapter:-careful}' --stay --clients ${count:-1} --keys 1 \
+		--client "c1=kvload --exec './planted.py adapter ${adapter:-careful}' --stay --clients ${count:-1} --keys ${keys:-1} \
 		--mix ${mix:-read,write} --rate 15 --timeout 1s --time 7s --history history" \
 		--judge "lincheck --model ${model:-register} history" -- ./planted.py host "$1"
 }
@@ -88,7 +88,7 @@ pair() {
 @test "a primary with one key that is read-only after its restart" {
 	restart n1
 	load='--mix read,write --keys 6 --think 20ms --timeout 200ms --nodes n1,n2,n3' pair nodes one-key-read-only \
-		'--strict: "write" on key "0*1" did not recover'
+		"'write' of key 1 kept failing.*--strict: writes did not recover" '"write" on key "0*1" did not recover'
 }
 
 @test "a follower that hangs after its restart" {
@@ -147,6 +147,17 @@ pair() {
 	workload=kafka:clients=2 pair workload never-commits '--strict: no commit: '
 }
 
+@test "kafka: a log that lists no commits after a restart at the end of the load" {
+	restart n0 1h
+	workload=kafka:clients=2 pair workload never-lists "--strict: no recovery: .* 'list_committed_offsets'" 'after the last fault'
+}
+
+@test "lin-kv: a store whose existing keys are read-only after a restart at the end of the load" {
+	restart n0 1h
+	workload=lin-kv:mix=read,write,keys=100 pair workload old-keys-read-only '--strict: (no recovery|writes did not recover)' \
+		'no write succeeded after the last fault'
+}
+
 @test "unique-ids: a node that hangs after its restart" {
 	restart n2
 	workload=unique-ids:clients=2 pair workload follower-hangs '--strict: reads at n2 kept failing'
@@ -161,6 +172,12 @@ pair() {
 @test "hosts: a queue that can only be drained after its restart" {
 	restart n1
 	mix=enqueue,dequeue model=queue pair hosts read-only '--strict: writes did not recover: '
+}
+
+@test "hosts: one of two queues is read-only after a restart at the end of the load" {
+	echo '{"at":"6900ms","type":"kill","node":"n1","for":"1s"}' >plan
+	keys=2 mix=enqueue,dequeue model=queue pair hosts one-key-read-only '--strict: writes did not recover' \
+		'no write succeeded after the last fault'
 }
 
 @test "hosts: a stream that reports all events as compacted after its restart" {

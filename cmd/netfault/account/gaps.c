@@ -61,8 +61,8 @@ static const char *when(const struct account *a)
 static const char *remedy(const struct account *a)
 {
 	if (a->changes && a->change[a->changes - 1].in_force)
-		return "end the faults before the load ends, for example with --calm";
-	return a->options->trial.strict ? "let the clients use each node for longer" : "use --strict, or FAULTLINE_STRICT=1 in bats";
+		return "end the faults before the load ends, with --calm, or with net heal and node_restart in bats";
+	return a->options->trial.strict ? "let the clients use each node after the last fault" : "use --strict, or FAULTLINE_STRICT=1 in bats";
 }
 
 /* --- Nodes --- */
@@ -80,10 +80,12 @@ static bool writes_stalled(const struct account *a, const struct account_node *n
 	return has_stalled(&n->writes) && !reads_stalled(a, n);
 }
 
-/* A client that retries at another node hides the refusals.  The node's reads show how many writes it should have had. */
+/* A client that retries at another node hides the refusals.  The load's reads show how many writes it should have had. */
 static bool only_reads(const struct account *a, const struct account_node *n)
 {
-	return !n->writes.successes_after && n->reads.successes_after * a->writes > DOUBT_WRITES * a->reads && !writes_stalled(a, n);
+	const uint64_t reads = n->reads.successes_after - least(n->reads.successes_after, n->final_reads);
+
+	return !n->writes.successes_after && reads * a->writes > DOUBT_WRITES * a->reads && !writes_stalled(a, n);
 }
 
 /*
@@ -128,17 +130,16 @@ static const struct account_node *list(const struct account *a, node_test *test,
 	return first;
 }
 
-/* A standby may refuse writes, unless all nodes accepted them at the start, or several do so at the end. */
+/* A standby may refuse writes, unless several nodes accepted them at the start, or do so at the end. */
 static bool may_have_standbys(const struct account *a)
 {
-	size_t writers = 0;
-	bool all_wrote = true;
+	size_t first_writers = 0, last_writers = 0;
 
 	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++) {
-		all_wrote &= !n->must_serve || n->writes.succeeded_before;
-		writers += works(&n->writes) && !n->writes.failures;
+		first_writers += n->writes.succeeded_before;
+		last_writers += works(&n->writes) && !n->writes.failures;
 	}
-	return !all_wrote && writers < 2;
+	return first_writers < 2 && last_writers < 2;
 }
 
 /* If one node has served at a time, and the server has changed only with the faults, a refusal is all that a follower does. */
@@ -239,11 +240,16 @@ static void check_targets(struct account *a)
 	for (const struct target *t = a->target; t < a->target + a->targets.count && !a->gaps.len; t++) {
 		const uint64_t stalled_ns = t->tally.failing_until_ns - t->tally.failing_from_ns;
 
-		if (t->weight < TARGET_WEIGHT_MAX || stalled_ns < (t->is_lock ? LOCK_STALL_NS : STALL_NS))
+		if (t->weight < TARGET_WEIGHT_MAX)
 			continue;
-		blame(a, &t->tally);
-		add(a, CERTAIN, "%s did not recover, although other operations did: look for the cause in the logs%s", t->name,
-		    t->is_lock ? ", or wait for the lease with kvload --recovery" : "");
+		if (stalled_ns >= (t->is_lock ? LOCK_STALL_NS : STALL_NS)) {
+			blame(a, &t->tally);
+			add(a, CERTAIN, "%s did not recover, although other operations did: look for the cause in the logs%s", t->name,
+			    t->is_lock ? ", or wait for the lease with kvload --recovery" : "");
+		} else if (!t->is_lock && !a->options->trial.strict) {
+			add(a, SUSPICIOUS, "%s was still failing when the run ended: %s", t->name, remedy(a));
+			return;
+		}
 	}
 }
 

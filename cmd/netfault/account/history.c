@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-enum { TYPE, F, KEY, VALUE, CODE, TIME, PROCESS, NODE, ADAPTER, OLDEST, FIELDS };
+enum { TYPE, F, KEY, VALUE, CODE, TIME, PROCESS, NODE, ADAPTER, OLDEST, FINAL, FIELDS };
 enum { NAME_BYTES = 28, TARGETS_MAX = 1 << 16 };
 
 enum outcome { SERVED, REFUSED, FAILED };
@@ -20,7 +20,7 @@ struct moment {
 
 struct operation {
 	bool is_pending;
-	bool may_change;
+	bool may_change, is_final;
 	unsigned effect;
 	uint64_t adapter;               /* as in account_add_contact */
 	size_t node;                    /* that a line names; or the number of nodes */
@@ -109,6 +109,7 @@ static unsigned count_at_node(struct account *a, size_t node, const struct opera
 		count_in_tally(a, &n->reads, op, end, outcome == SERVED);
 	if (op->effect & EFFECT_WRITE)
 		count_in_tally(a, &n->writes, op, end, outcome == SERVED);
+	n->final_reads += op->is_final && outcome == SERVED && follows_faults(a, end);
 	n->has_refused = outcome == REFUSED;
 	if (outcome == SERVED) {
 		a->server_changes += node != a->last_server;
@@ -207,7 +208,7 @@ static void invoke(const struct reader *r, struct operation *op, struct moment a
 
 	*op = (struct operation){
 		.is_pending = true, .effect = effect_of(text_of(&field[F]), field[VALUE].kind ? field[VALUE].json : wire_text_of("")),
-		.node = find_node(r, r->account->nodes), .line = r->line, .start = at,
+		.node = find_node(r, r->account->nodes), .line = r->line, .start = at, .is_final = field[FINAL].kind != WIRE_ABSENT,
 		.request = elements_invoke(&r->account->elements, &field[F], &field[KEY], &field[VALUE]),
 	};
 	op->target[0] = field[F].kind ? find_target(r->account, &field[F], NULL) : INDEX_NONE;
@@ -268,7 +269,8 @@ static void read_line(struct reader *r, struct wire_text line)
 	/* A workload's history is netfault's own. */
 	if (!a->options->cluster.workload && (*line.p != '{' || !wire_alone(line.p, line.len, &error).kind))
 		return;
-	wire_body(WIRE_NAMES("type", "f", "key", "value", "code", "time", "process", "node", "adapter", "oldest"), line, r->field);
+	wire_body(WIRE_NAMES("type", "f", "key", "value", "code", "time", "process", "node", "adapter", "oldest", "final"), line,
+		  r->field);
 	/* The expiry of a lease is not an operation of a client. */
 	if (r->field[TYPE].kind != WIRE_STRING || wire_is(&r->field[F], "expire") || wire_is(&r->field[PROCESS], "nemesis"))
 		return;

@@ -24,6 +24,7 @@ struct account_node {
 	bool must_serve;
 	bool has_refused;               /* it replied to its last operation with a definite error */
 	struct tally reads, writes;
+	uint64_t final_reads;           /* that have succeeded after the last fault */
 };
 
 enum { TARGET_NAME_BYTES = 80, REFUSAL_WEIGHT = 3, TARGET_WEIGHT_MAX = 4 * REFUSAL_WEIGHT };

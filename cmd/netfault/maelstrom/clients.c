@@ -8,6 +8,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+enum { PROBE_DRAWS = 1 << 16 };         /* the most random numbers that one probe needs */
+
 static const char client_name[] = "c";
 static const uint64_t again_ns = 100000000;     /* delay before a retry */
 static const uint64_t probe_ns = 10000000;      /* between successful probes */
@@ -144,6 +146,10 @@ void maelstrom_start_op(struct maelstrom *m, struct op *op, uint64_t start_ns, b
 	op->is_measured = m->phase < PHASE_LAST;
 	op->step = 0;
 	buf_clear(&op->invoke, 1 << 10);
+	if (op->is_probe && !op->repeats)
+		op->first_draw = (m->lines + 1) * PROBE_DRAWS;
+	if (op->is_probe)
+		m->random_index = op->first_draw;
 	m->workload->generate(m, op);
 	m->count.ops += op->is_measured;
 	record(m, op, HISTORY_LINE_INVOKE, &op->invoke, -1);
@@ -156,6 +162,13 @@ static void clear_in_flight(struct maelstrom *m, struct op *op)
 {
 	m->in_flight -= op->in_flight;
 	op->in_flight = op->in_setup = false;
+}
+
+static void count_probe(struct op *op, unsigned effect)
+{
+	op->probed |= effect;
+	op->probes++;
+	op->repeats = 0;
 }
 
 static void complete_ok(struct maelstrom *m, struct op *op, const struct buf *completion)
@@ -171,8 +184,7 @@ static void complete_ok(struct maelstrom *m, struct op *op, const struct buf *co
 	}
 	m->client[op->node].has_served = true;
 	if (op->is_probe) {
-		if (!op->again)
-			op->probed |= effect_of(wire_text_of(op->f), strcmp(op->f, "txn") ? wire_text_of("") : invoke_value(op));
+		count_probe(op, effect_of(wire_text_of(op->f), strcmp(op->f, "txn") ? wire_text_of("") : invoke_value(op)));
 		op->free_ns = m->now_ns + probe_ns;
 	}
 	if (!op->is_measured)
@@ -191,6 +203,7 @@ static void complete_without_result(struct maelstrom *m, struct op *op, bool unk
 	unknown &= !is_read(op) && strcmp(op->f, "assign") != 0;
 	clear_in_flight(m, op);
 	op->free_ns = m->now_ns + again_ns;
+	op->repeats += op->is_probe && op->probed == EFFECT_BOTH;
 	record(m, op, unknown ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &op->invoke, code);
 	if (unknown)
 		op->process = ++m->processes;
@@ -242,13 +255,14 @@ static void handle_error(struct maelstrom *m, struct op *op, const struct wire_l
 	if (is_result(m, op, code)) {
 		op->kind->served++;
 		m->count.served += op->is_measured;
-		op->probed |= op->is_probe ? EFFECT_READ : 0;
 		op->keys_read += op->last;
 	} else {
 		op->refusals += op->last;
 		maelstrom_trouble(m, op, line, NULL);
 	}
 	complete_without_result(m, op, !is_definite(code), op->new_key && code == WIRE_PRECONDITION ? -1 : code);
+	if (op->is_probe && is_result(m, op, code))
+		count_probe(op, EFFECT_READ);
 }
 
 static bool is_ok(const struct op *op, struct wire_text type)

@@ -19,6 +19,8 @@
 
 enum {
 	ERROR_BYTES = 256, KINDS_MAX = 8,
+	PROBE_REPEATS_MAX = 3,          /* at the end of the probes */
+	PROBES_MIN = 20,                /* per node, so that they have each kind of operation */
 	CHANCES_MIN = 20,               /* reads that must all have missed a write before a pass counts as vacuous */
 };
 
@@ -42,12 +44,14 @@ struct op {
 	bool set_up, has_read, done;
 	bool has_served;                /* an operation of the load succeeded at the node */
 	unsigned probed;                /* the EFFECT_ bits of the probes that have succeeded at the node */
+	uint64_t probes;                /* that the node has served */
+	uint64_t repeats, first_draw;   /* once `probed` is complete, a failed probe is repeated with the same random choices */
 	size_t keys_read, refusals;     /* the final reads of a store that had a result, and those that had an error */
 	/* For the workload's use: */
 	int64_t value, key, from;
 	int step;                       /* the index of the request within the operation */
 	const char *next;               /* the type of the request to send, a constant; NULL while it is in flight */
-	bool again;                     /* this final read or probe is repeated after a pause */
+	bool again;                     /* the final reads or the probes continue after a pause */
 	bool new_key;                   /* the key may not exist, so error 22 does not show that it has a value */
 	struct buf invoke;              /* the fields of its history line, such as `"value":3` */
 };

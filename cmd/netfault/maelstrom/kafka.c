@@ -115,7 +115,7 @@ static void generate_send(struct maelstrom *m, struct op *op)
 	struct kafka *k = m->self;
 	int64_t *log = &k->open[maelstrom_random(m, m->options.keys)];
 
-	if (k->log[*log].sent++ == MESSAGES_MAX) {
+	if (!op->is_probe && k->log[*log].sent++ == MESSAGES_MAX) {
 		*log = kafka_log(k);
 		k->log[*log].sent = 1;
 	}
@@ -289,9 +289,9 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 	struct kafka *k = m->self;
 
 	if (is_committing(op))
-		k->failed_commits = 0;
+		k->reader[op->node].failed_commits = 0;
 	/* The probes continue until a commit has succeeded. */
-	op->again = op->is_probe && k->failed_commits;
+	op->again = op->is_probe && k->reader[op->node].failed_commits;
 	if (*op->f == 's')
 		return handle_send(m, op, line, completion);
 	if (!is_committing(op))
@@ -306,7 +306,7 @@ static void handle_failure(struct maelstrom *m, const struct op *op, bool is_unk
 {
 	struct kafka *k = m->self;
 
-	k->failed_commits += is_committing(op);
+	k->reader[op->node].failed_commits += is_committing(op);
 	if (is_unknown && !op->last)
 		reader_of(m, op)->places = 0;
 	if (*op->f == 's' && !is_unknown)

@@ -27,6 +27,7 @@ struct reader {
 	struct place *place;
 	size_t places, room;
 	bool last;                      /* the places are those of the final read: place i is in log i */
+	uint64_t failed_commits;        /* only in a node's first reader: at that node, since its last successful commit */
 };
 
 struct kafka {
@@ -37,7 +38,6 @@ struct kafka {
 	int64_t *open;                  /* logs that messages are sent to */
 	struct reader *reader;          /* by client */
 	uint64_t chances;               /* how often the committed offset of a log with `has_commit` was requested */
-	uint64_t failed_commits;        /* since the last one that succeeded */
 	bool listed;                    /* a list has had a commit */
 };
 

@@ -163,8 +163,10 @@ void kafka_check(struct maelstrom *m, struct buf *why)
 		maelstrom_warn(m, WARN_GAP, "vacuous pass", "list_committed_offsets never returned a commit, although %ju "
 			       "requested keys had one; the log may drop all commits", (uintmax_t)k->chances);
 	/* The history does not show this, because a poll without messages needs no commit. */
-	if (k->failed_commits >= CHANCES_MIN / 2)
-		maelstrom_warn(m, WARN_GAP, "no commit", "the last %ju commit_offsets requests failed: %s", (uintmax_t)k->failed_commits,
-			       m->options.strict ? "look for the cause in the logs" : "use --strict to test the recovery");
+	for (size_t node = 0; node < m->options.nodes; node++)
+		if (k->reader[node].failed_commits >= CHANCES_MIN / 2)
+			maelstrom_warn(m, WARN_GAP, "no commit", "the last %ju commit_offsets requests to %s failed: %s",
+				       (uintmax_t)k->reader[node].failed_commits, m->options.node[node],
+				       m->options.strict ? "look for the cause in the logs" : "use --strict to test the recovery");
 	buf_printf(why, "%zu messages are %sin one order", known, everywhere ? "on all nodes, " : "");
 }

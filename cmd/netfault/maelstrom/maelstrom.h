@@ -4,7 +4,7 @@
  *     setup   each node receives a setup message, such as the topology, and replies
  *     load    operations arrive at random times; an idle client sends the next one to its own node
  *     retry   all faults have ended; the load continues while some kind of operation has never succeeded
- *     probe   only with `strict`: each node gets operations until a read and a write have succeeded there
+ *     probe   only with `strict`: each node must serve some more operations, which include a read and a write
  *     rest    no operation starts
  *     last    a final read fetches each node's state
  *     probe   for a store, whose writes would overwrite what the final reads check, the probes come here instead

@@ -21,8 +21,19 @@ static void check_final_reads(struct maelstrom *m)
 				       "look for the cause in its log", node_of(m, op), op->keys_read ? "stopped serving reads" : "served no read");
 }
 
+/* The history can hide such a failure, because final reads may follow it. */
+static void check_probes(struct maelstrom *m)
+{
+	for (const struct op *op = m->client; op < m->client + m->options.nodes; op++)
+		if (op->repeats >= PROBE_REPEATS_MAX)
+			maelstrom_warn(m, WARN_GAP, "no recovery", "%s kept failing a '%s' request after the faults, although it served "
+				       "others: look for the cause in its log", node_of(m, op), op->kind->f);
+}
+
 static void enter(struct maelstrom *m, enum phase phase)
 {
+	if (is_probing(m))
+		check_probes(m);
 	if (m->phase == PHASE_LAST && m->workload->has_unread)
 		check_final_reads(m);
 	if (is_loading(m))
@@ -54,7 +65,7 @@ static bool needs_request(const struct maelstrom *m, size_t node)
 	const struct op *op = &m->client[node];
 
 	if (op->set_up && is_probing(m))
-		return op->probed != EFFECT_BOTH;
+		return op->probed != EFFECT_BOTH || op->probes < PROBES_MIN || op->again;
 	if (!op->set_up || m->phase != PHASE_LAST)
 		return !op->set_up;
 	if (m->workload->has_unread)

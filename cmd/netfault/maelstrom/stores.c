@@ -59,7 +59,7 @@ static const struct slot *choose_slot(struct maelstrom *m, bool writes, bool spr
 
 	while (!spread && i + 1 < m->options.keys && maelstrom_random(m, 2))
 		i++;
-	if (writes && s->slot[i].writes++ == WRITES_MAX)
+	if (writes && !is_probing(m) && s->slot[i].writes++ == WRITES_MAX)
 		s->slot[i] = (struct slot){ .key = s->keys++, .writes = 1, .written = -1, .before = -1 };
 	return &s->slot[i];
 }
