@@ -3,7 +3,7 @@
  * probes, which are writes that show whether the system accepts changes again.
  *
  * No probe starts before all reads have ended, because a write can repair a replica that has diverged.  A standby may
- * refuse every probe.  So a run has a gap only if no probe succeeds, or if a node accepts some but not all of its probes.
+ * refuse every probe.  So a run has a gap only if no probe succeeds, or if a node accepts one probe and then keeps failing.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -17,7 +17,7 @@ enum {
 	LANE_KEYS = 100, LANES_MAX = 64,        /* a node gets one client per LANE_KEYS keys */
 	PROBE_MS = 3000, PROBE_ATTEMPTS = 5,    /* the least for a node that refuses its probes */
 	SUSPECT_FAILURES = 8,           /* of the last writes: the load's own keys may be what refuses them */
-	SUSPECT_REFUSALS = 3,           /* of one key among several */
+	STUCK_MS = 7000,                /* without a result, after an earlier probe has succeeded */
 };
 
 /* The probes of one node or adapter. */
@@ -46,8 +46,7 @@ static uint64_t deadline_ns(const struct probing *all, const struct prober *p)
 
 static void start_probe(struct load *l, struct prober *p)
 {
-	const bool has_suspect = l->failed_writes >= SUSPECT_FAILURES ||
-				 (l->key_refusals >= SUSPECT_REFUSALS && l->options->workload.keys > 1);
+	const bool has_suspect = l->failed_writes >= SUSPECT_FAILURES;
 
 	p->probing = workload_probe(l->workload, &p->client->op, p->successes, has_suspect ? &l->failed_key : NULL);
 	p->done = !p->probing;
@@ -81,6 +80,12 @@ static uint64_t step(struct probing *all)
 	return due_ns;
 }
 
+/* A slow node may only have run out of time. */
+static bool is_failing(const struct load *l, const struct prober *p)
+{
+	return !p->done && (!p->successes || p->client->failing || l->now >= p->retry_ns + STUCK_MS * LOAD_MS);
+}
+
 static void warn_refused(const struct probing *all)
 {
 	const struct load *l = all->load;
@@ -93,7 +98,7 @@ static void warn_refused(const struct probing *all)
 		return;
 	}
 	for (const struct prober *p = all->prober; p < all->prober + all->count; p++) {
-		if (p->done || p->unserved)
+		if (!is_failing(l, p) || p->unserved)
 			continue;
 		l->result->has_gap |= p->successes > 0;
 		if (p->successes)

@@ -99,7 +99,6 @@ struct load {
 	uint64_t writes;                /* the adapters' operations that stored a value or acquired a lock */
 	uint64_t failed_writes;         /* of registers, in a row, in the load */
 	uint32_t failed_key;            /* of the last of them */
-	uint64_t key_refusals;          /* the definite failures of that key, since another failure or its own success */
 	uint64_t other_results;         /* their other successes, and the mismatches of locks */
 	bool has_events;                /* a poll has returned an event */
 	uint64_t enqueues;              /* that were started */

@@ -42,7 +42,7 @@ static const struct opt options[] = {
 	  OPT_FILE, NULL, "Any other system" },
 	{ LOAD_OPT_STAY, "stay", NULL, "keep ADAPTER running; it reads one operation per line", OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_STRICT, "strict", NULL, "after the load, read every key at every node, and then probe with writes; "
-	  "fail if a node does not serve, or if no write succeeds", OPT_TEXT, NULL, "Recovery" },
+	  "fail if a node does not serve, or if writes keep failing", OPT_TEXT, NULL, "Recovery" },
 	{ LOAD_OPT_RECOVERY, "recovery", "T", "wait at least T for a failing or lagging replica in the final reads",
 	  OPT_TEXT, NULL, NULL },
 	{ LOAD_OPT_CLIENTS, "clients", "N", "simulate N concurrent clients (default 1)", OPT_TEXT, NULL, "Load" },

@@ -229,11 +229,8 @@ static void end_answered(struct load *l, struct client *c, const struct answer *
 	if (c->measured)
 		record(l, c);
 	l->last_answer_ns = l->now;
-	if (a->code == ANSWER_OK && is_register_write(&c->op)) {
+	if (a->code == ANSWER_OK && is_register_write(&c->op))
 		l->failed_writes = 0;
-		if (c->op.key == l->failed_key)
-			l->key_refusals = 0;
-	}
 	if (c->op.kind != WORKLOAD_ADMIN)
 		c->failing = c->op.phase == PHASE_PROBE && a->code != ANSWER_OK && c->op.kind != WORKLOAD_CAS;
 	go_on(l, c);
@@ -250,7 +247,6 @@ static void end_without(struct load *l, struct client *c, int code)
 	c->failing |= c->op.kind != WORKLOAD_ADMIN;
 	if (is_register_write(&c->op)) {
 		l->failed_writes++;
-		l->key_refusals = (c->op.key == l->failed_key ? l->key_refusals : 0) + !c->open;
 		l->failed_key = c->op.key;
 	}
 	if (c->open) {

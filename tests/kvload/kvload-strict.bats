@@ -193,10 +193,16 @@ replicas() {
 	assert_output --partial "the probe 'write' of key 268435457 kept failing"
 }
 
-@test "a register that has refused its last writes gets the last probe" {
+@test "a register that has refused its last writes is not overwritten by a probe" {
 	replicas 'case $f$key in write1) echo fail ;; *) echo ok ;; esac'
-	run -1 virtual --strict --stay --mix write --ops 30
-	assert_output --partial "the probe 'write' of key 1 kept failing"
+	run -0 virtual --strict --stay --mix write --ops 30
+	assert_equal "$(jq -s 'map(select(.probe).key | tonumber) | min' history)" 268435456
+}
+
+@test "a slow system that runs out of time for its probes has no gap" {
+	replicas '[ $f = read ] || sleep 3' 'echo ok'
+	run -0 virtual --strict --stay --keys 8 --mix write --ops 1
+	assert_output ""
 }
 
 @test "the probes of sets, queues and lists keep two loads in a row checkable" {

@@ -118,6 +118,17 @@ account() {
 	assert_line --partial -- '--strict: "cas" did not recover'
 }
 
+@test "the refusals of a former leader do not count against a key" {
+	op 500 n1 write ok 1
+	op 2500 n1 write ok 1
+	for at in {2600..8000..200}; do
+		op "$at" n1 cas fail '[1,2]' '' '"code":11'
+		op $((at + 20)) n2 write ok 1
+	done
+	for node in n1 n2; do op 8500 $node read ok; done
+	run -0 account --strict
+}
+
 @test "a kind of write that is refused briefly at the end is a warning" {
 	serve 500
 	serve 2900

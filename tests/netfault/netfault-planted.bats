@@ -88,7 +88,7 @@ pair() {
 @test "a primary with one key that is read-only after its restart" {
 	restart n1
 	load='--mix read,write --keys 6 --think 20ms --timeout 200ms --nodes n1,n2,n3' pair nodes one-key-read-only \
-		"'write' of key 1 kept failing.*--strict: writes did not recover" '"write" on key "0*1" did not recover'
+		'--strict: "write" on key "0*1" did not recover'
 }
 
 @test "a follower that hangs after its restart" {
@@ -144,7 +144,7 @@ pair() {
 
 @test "kafka: a log that refuses all commits after its restart" {
 	restart n0
-	workload=kafka:clients=2 pair workload never-commits '--strict: no commit: '
+	workload=kafka:clients=2 pair workload never-commits 'no commit: the last'
 }
 
 @test "kafka: a log that lists no commits after a restart at the end of the load" {
@@ -156,6 +156,11 @@ pair() {
 	restart n0 1h
 	workload=lin-kv:mix=read,write,keys=100 pair workload old-keys-read-only '--strict: (no recovery|writes did not recover)' \
 		'no write succeeded after the last fault'
+}
+
+@test "txn-list-append: a correct store may always abort some transactions" {
+	restart n0
+	workload=txn-list-append:clients=2 twin workload
 }
 
 @test "unique-ids: a node that hangs after its restart" {

@@ -89,7 +89,7 @@ faultline_simulate() {
 	fi
 	faultline_run_simulation "$1" "$2" || return 1
 	# Shrinking repeats the nodes' effects on files outside the run, so a test must ask for it.
-	[ -z "$faultline_shrink" ] || faultline_failed_seeds=("$faultline_seed")
+	[[ $faultline_shrink != *[1-9]* ]] || faultline_failed_seeds=("$faultline_seed")
 	faultline_check_simulation && faultline_check_coverage cluster_simulate
 }
 

@@ -10,7 +10,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { STALL_FAILURES = 3, DOUBT_FAILURES = 10, DOUBT_WRITES = 6, UNKNOWN_PERCENT = 90 };
+enum { STALL_FAILURES = 3, DOUBT_WRITES = 6, UNKNOWN_PERCENT = 90 };
 enum { NAMES_MAX = 5, TEXT_BYTES = 1024 };
 static const uint64_t STALL_NS = 2500000000;    /* kvload probes a node that refuses writes for 3 s */
 static const uint64_t LOCK_STALL_NS = 10000000000;      /* and a lock that is held for 13 s */
@@ -130,16 +130,17 @@ static const struct account_node *list(const struct account *a, node_test *test,
 	return first;
 }
 
-/* A standby may refuse writes, unless several nodes accepted them at the start, or do so at the end. */
+/* A standby may refuse writes, unless all nodes accepted them at the start, or several do so at the end. */
 static bool may_have_standbys(const struct account *a)
 {
-	size_t first_writers = 0, last_writers = 0;
+	size_t writers = 0;
+	bool all_wrote = true;
 
 	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++) {
-		first_writers += n->writes.succeeded_before;
-		last_writers += works(&n->writes) && !n->writes.failures;
+		all_wrote &= !n->must_serve || n->writes.succeeded_before;
+		writers += works(&n->writes) && !n->writes.failures;
 	}
-	return first_writers < 2 && last_writers < 2;
+	return !all_wrote && writers < 2;
 }
 
 /* If one node has served at a time, and the server has changed only with the faults, a refusal is all that a follower does. */

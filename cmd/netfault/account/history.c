@@ -104,6 +104,7 @@ static void count_in_tally(const struct account *a, struct tally *t, const struc
 static unsigned count_at_node(struct account *a, size_t node, const struct operation *op, struct moment end, enum outcome outcome)
 {
 	struct account_node *n = &a->node[node];
+	const struct tally *t = op->effect & EFFECT_WRITE ? &n->writes : &n->reads;
 
 	if (op->effect & EFFECT_READ)
 		count_in_tally(a, &n->reads, op, end, outcome == SERVED);
@@ -115,7 +116,7 @@ static unsigned count_at_node(struct account *a, size_t node, const struct opera
 		a->server_changes += node != a->last_server;
 		a->last_server = node;
 	}
-	if (!(op->effect & EFFECT_WRITE ? n->writes : n->reads).successes_after)
+	if (!t->successes_after || t->failures >= DOUBT_FAILURES)
 		return 0;
 	return outcome == FAILED ? 1 : REFUSAL_WEIGHT;
 }

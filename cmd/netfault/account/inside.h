@@ -7,6 +7,8 @@
 #include "cmd/netfault/account/elements.h"
 #include "cmd/netfault/account/recovery.h"
 
+enum { DOUBT_FAILURES = 10 };           /* in a row: the node no longer counts as recovered */
+
 /* The reads or the writes of one node. */
 struct tally {
 	uint64_t attempts, successes;

@@ -203,7 +203,9 @@ static void complete_without_result(struct maelstrom *m, struct op *op, bool unk
 	unknown &= !is_read(op) && strcmp(op->f, "assign") != 0;
 	clear_in_flight(m, op);
 	op->free_ns = m->now_ns + again_ns;
-	op->repeats += op->is_probe && op->probed == EFFECT_BOTH;
+	/* A store may always abort some transactions.  And probes that conflict must not be repeated at the same time. */
+	op->repeats += op->is_probe && op->probed == EFFECT_BOTH && strcmp(op->f, "txn") != 0;
+	op->free_ns += op->is_probe ? op->node * probe_ns : 0;
 	record(m, op, unknown ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &op->invoke, code);
 	if (unknown)
 		op->process = ++m->processes;
