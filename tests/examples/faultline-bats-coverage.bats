@@ -62,6 +62,21 @@ partition_suite() {
 	assert_line --regexp '^# faultline: [0-9]+ operations succeeded: [0-9]{2,} before'
 }
 
+@test "assert_converged leaves a file named history in the nodes' directory" {
+	suite own <<-'.'
+	@ test "own" {
+		cluster_start -C "$BATS_TEST_TMPDIR/cluster" 1 raft-node
+		echo mine >"$cluster_dir/history"
+		load_start --ops 5
+		load_wait
+		assert_converged
+		[ "$(<"$cluster_dir/history")" = mine ]
+	}
+	.
+	suites own
+	assert_all_passed
+}
+
 @test "a strict test of a correct store spreads its load, and prints one line" {
 	suite correct <<-'.'
 	FAULTLINE_STRICT=1

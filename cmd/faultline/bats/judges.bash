@@ -138,6 +138,8 @@ assert_converged() {
 		command sleep 0.02
 	done
 	[[ $# -eq 0 && $faultline_loads -gt 0 ]] || return 0
+	# With -C, the nodes can share the library's directory, and the file can be theirs.
+	[[ ! $faultline_nodes_dir -ef $faultline_dir || ! -e $faultline_dir/history ]] || return 0
 	# A load may have written its history elsewhere.
 	faultline_whole_history >|"$faultline_dir/history" 2>/dev/null || true
 	faultline_check_coverage assert_converged
