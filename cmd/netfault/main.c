@@ -238,6 +238,19 @@ static void set_seeds(struct setup *s, const struct opt_state *o)
 		die_usage("%s '%s': %s", o->given, o->argument, why);
 }
 
+static void take_search_option(struct setup *s, const struct opt_state *o, int id)
+{
+	switch (id) {
+	case OPT_SEEDS: set_seeds(s, o); break;
+	case OPT_KEEP_GOING: s->seeds.keeps_going = true; break;
+	case OPT_BUDGET: s->seeds.budget_ns = duration_option(o, 1, 365 * DAY_NS); break;
+	case OPT_JOBS: s->seeds.jobs = (unsigned)opt_number(o, 1, SEEDS_JOBS_MAX); break;
+	case OPT_DRAW: s->seeds.draw = opt_last(o, s->seeds.draw); break;
+	case OPT_SHRINK: s->seeds.shrink_ns = duration_option(o, 0, DAY_NS); break;
+	default: assert(false);
+	}
+}
+
 static void take(struct setup *s, const struct opt_state *o, int id)
 {
 	struct net_setup *setup = &s->net;
@@ -305,13 +318,7 @@ static void take(struct setup *s, const struct opt_state *o, int id)
 	case OPT_MAELSTROM: break;
 	case OPT_SERVICE: net_setup_service(setup, o); break;
 	case OPT_WORKLOAD: maelstrom_read(&setup->workload, o); break;
-	case OPT_SEEDS: set_seeds(s, o); break;
-	case OPT_KEEP_GOING: s->seeds.keeps_going = true; break;
-	case OPT_BUDGET: s->seeds.budget_ns = duration_option(o, 1, 365 * DAY_NS); break;
-	case OPT_JOBS: s->seeds.jobs = (unsigned)opt_number(o, 1, SEEDS_JOBS_MAX); break;
-	case OPT_DRAW: s->seeds.draw = opt_last(o, s->seeds.draw); break;
-	case OPT_SHRINK: s->seeds.shrink_ns = duration_option(o, 0, DAY_NS); break;
-	default: assert(false);
+	default: take_search_option(s, o, id);
 	}
 }
 

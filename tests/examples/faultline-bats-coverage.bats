@@ -7,8 +7,7 @@
 load suites.bash
 
 setup() {
-	suites_setup
-	cp "$top/tests/fixtures/nodes/planted.py" .
+	suites_setup planted.py
 }
 
 teardown() {

@@ -8,8 +8,7 @@
 load suites.bash
 
 setup() {
-	suites_setup
-	cp "$top/tests/fixtures/nodes/replica.py" .
+	suites_setup replica.py
 }
 
 teardown() {

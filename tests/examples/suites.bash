@@ -6,8 +6,9 @@ bats_load_library bats-assert
 load ../lib/eventually.bash
 load ../lib/sample.bash
 
-# For setup() and teardown().
+# For setup() and teardown().  The arguments are files of tests/fixtures/nodes to copy.
 suites_setup() {
+	local node
 	top=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	bin=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
 	# Where bats is found, and not the parts of the one that runs this.
@@ -16,6 +17,7 @@ suites_setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	mkdir tmp
 	children=()
+	for node; do cp "$top/tests/fixtures/nodes/$node" .; done
 }
 
 suites_teardown() {

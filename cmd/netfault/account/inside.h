@@ -7,7 +7,7 @@
 #include "cmd/netfault/account/elements.h"
 #include "cmd/netfault/account/recovery.h"
 
-enum { DOUBT_FAILURES = 10 };           /* in a row: the node no longer counts as recovered */
+enum { DOUBT_FAILURES = 10 };           /* in a row: a node with this many has not recovered */
 
 /* The reads or the writes of one node. */
 struct tally {
