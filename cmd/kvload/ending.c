@@ -83,7 +83,7 @@ static uint64_t step(struct probing *all)
 /* A slow node may only have run out of time. */
 static bool is_failing(const struct load *l, const struct prober *p)
 {
-	return !p->done && (!p->successes || p->client->failing || l->now >= p->retry_ns + STUCK_MS * LOAD_MS);
+	return !p->successes || p->client->failing || l->now >= p->retry_ns + STUCK_MS * LOAD_MS;
 }
 
 static void warn_refused(const struct probing *all)
@@ -98,8 +98,12 @@ static void warn_refused(const struct probing *all)
 		return;
 	}
 	for (const struct prober *p = all->prober; p < all->prober + all->count; p++) {
-		if (!is_failing(l, p) || p->unserved)
+		if (p->done || p->unserved)
 			continue;
+		if (!is_failing(l, p)) {
+			warn("the time ran out after %ju probes of a node; wait longer with --recovery", (uintmax_t)p->successes);
+			continue;
+		}
 		l->result->has_gap |= p->successes > 0;
 		if (p->successes)
 			warn("the probe '%s' of key %ju kept failing, although other probes succeeded; read the servers' logs",

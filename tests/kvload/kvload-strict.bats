@@ -202,7 +202,7 @@ replicas() {
 @test "a slow system that runs out of time for its probes has no gap" {
 	replicas '[ $f = read ] || sleep 3' 'echo ok'
 	run -0 virtual --strict --stay --keys 8 --mix write --ops 1
-	assert_output ""
+	assert_output --regexp '^kvload: the time ran out after [1-7] probes of a node; wait longer with --recovery$'
 }
 
 @test "the probes of sets, queues and lists keep two loads in a row checkable" {

@@ -84,6 +84,16 @@ account() {
 	assert_line --partial 'writes did not recover at n2'
 }
 
+@test "the only node that must serve may become a standby" {
+	op 500 n1 write ok 1
+	for at in 3000 5000 7000; do
+		op $at n1 write fail 1
+		op $at n2 write ok 1
+		op $at n1 read ok
+	done
+	run -0 account --strict --members n1
+}
+
 @test "followers may refuse all requests if one node serves at a time, but must reply" {
 	local outcome
 	for outcome in '"code":11' ''; do
@@ -137,7 +147,8 @@ account() {
 		serve $((at + 20))
 	done
 	run -0 account
-	assert_line --partial 'warning: "cas" was still failing when the run ended: use --strict'
+	assert_line --partial 'warning: "cas" was still failing when the run ended: let the load continue'
+	run -1 account --strict
 }
 
 @test "a node without writes after the last fault is suspicious for its reads in the load, but not for final reads" {

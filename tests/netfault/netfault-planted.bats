@@ -158,9 +158,9 @@ pair() {
 		'no write succeeded after the last fault'
 }
 
-@test "txn-list-append: a correct store may always abort some transactions" {
-	restart n0
-	workload=txn-list-append:clients=2 twin workload
+@test "txn-list-append: a store may always abort some transactions, but may not leave their outcome unknown" {
+	restart n0 1h
+	workload=txn-list-append:clients=2 pair workload crashes-across-shards "--strict: no recovery: .* 'txn'" 'after the last fault'
 }
 
 @test "unique-ids: a node that hangs after its restart" {

@@ -133,14 +133,15 @@ static const struct account_node *list(const struct account *a, node_test *test,
 /* A standby may refuse writes, unless all nodes accepted them at the start, or several do so at the end. */
 static bool may_have_standbys(const struct account *a)
 {
-	size_t writers = 0;
+	size_t members = 0, writers = 0;
 	bool all_wrote = true;
 
 	for (const struct account_node *n = a->node; n < a->node + a->nodes; n++) {
+		members += n->must_serve;
 		all_wrote &= !n->must_serve || n->writes.succeeded_before;
 		writers += works(&n->writes) && !n->writes.failures;
 	}
-	return !all_wrote && writers < 2;
+	return (!all_wrote || members < 2) && writers < 2;
 }
 
 /* If one node has served at a time, and the server has changed only with the faults, a refusal is all that a follower does. */
@@ -247,8 +248,8 @@ static void check_targets(struct account *a)
 			blame(a, &t->tally);
 			add(a, CERTAIN, "%s did not recover, although other operations did: look for the cause in the logs%s", t->name,
 			    t->is_lock ? ", or wait for the lease with kvload --recovery" : "");
-		} else if (!t->is_lock && !a->options->trial.strict) {
-			add(a, SUSPICIOUS, "%s was still failing when the run ended: %s", t->name, remedy(a));
+		} else if (!t->is_lock && works(t->node)) {
+			add(a, SUSPICIOUS, "%s was still failing when the run ended: let the load continue for longer after the faults", t->name);
 			return;
 		}
 	}

@@ -30,6 +30,12 @@ struct operation {
 	struct element_request request;
 };
 
+/* What a failure at a node means for its targets. */
+struct evidence {
+	unsigned weight;                /* see struct target */
+	const struct tally *node;
+};
+
 struct reader {
 	struct account *account;
 	uint64_t origin_ns;
@@ -100,8 +106,7 @@ static void count_in_tally(const struct account *a, struct tally *t, const struc
 	}
 }
 
-/* Returns the weight of a failure at this node (see struct target). */
-static unsigned count_at_node(struct account *a, size_t node, const struct operation *op, struct moment end, enum outcome outcome)
+static struct evidence count_at_node(struct account *a, size_t node, const struct operation *op, struct moment end, enum outcome outcome)
 {
 	struct account_node *n = &a->node[node];
 	const struct tally *t = op->effect & EFFECT_WRITE ? &n->writes : &n->reads;
@@ -117,8 +122,8 @@ static unsigned count_at_node(struct account *a, size_t node, const struct opera
 		a->last_server = node;
 	}
 	if (!t->successes_after || t->failures >= DOUBT_FAILURES)
-		return 0;
-	return outcome == FAILED ? 1 : REFUSAL_WEIGHT;
+		return (struct evidence){ 0, t };
+	return (struct evidence){ outcome == FAILED ? 1 : REFUSAL_WEIGHT, t };
 }
 
 static void count_alone(struct account_node *n, const struct operation *op, struct moment end)
@@ -129,11 +134,11 @@ static void count_alone(struct account_node *n, const struct operation *op, stru
 		n->writes.alone_ns = end.earliest_ns;
 }
 
-/* A node that did not reply has failed, even if the client then succeeded at another one.  Returns as count_at_node does. */
-static unsigned count_at_nodes(struct account *a, const struct operation *op, struct moment end, enum outcome outcome)
+/* A node that did not reply has failed, even if the client then succeeded at another one. */
+static struct evidence count_at_nodes(struct account *a, const struct operation *op, struct moment end, enum outcome outcome)
 {
 	bool is_counted = false;
-	unsigned weight = 0;
+	struct evidence most = { 0, NULL }, e;
 	size_t repliers = 0, replier = 0;
 
 	for (size_t i = 0; a->contacts.count && op->node == a->nodes && i < a->nodes; i++) {
@@ -141,25 +146,27 @@ static unsigned count_at_nodes(struct account *a, const struct operation *op, st
 
 		if (!replied && !account_had_contact(a, op->adapter, i, false, op->start.earliest_ns, end.latest_ns))
 			continue;
-		weight = (unsigned)later(weight, count_at_node(a, i, op, end, replied ? outcome : FAILED));
+		e = count_at_node(a, i, op, end, replied ? outcome : FAILED);
+		most = e.weight > most.weight ? e : most;
 		is_counted |= replied || outcome != SERVED;
 		repliers += replied;
 		replier = replied ? i : replier;
 	}
 	if (repliers == 1 && outcome == SERVED && follows_faults(a, end))
 		count_alone(&a->node[replier], op, end);
-	return is_counted ? weight : count_at_node(a, a->nodes == 1 ? 0 : op->node, op, end, outcome);
+	return is_counted ? most : count_at_node(a, a->nodes == 1 ? 0 : op->node, op, end, outcome);
 }
 
 static void count_at_target(const struct account *a, struct target *t, const struct operation *op, struct moment end, bool succeeded,
-			    unsigned weight)
+			    struct evidence e)
 {
 	const uint64_t successes = op->effect & EFFECT_WRITE ? a->writes : a->reads, failures = t->tally.failures;
 
-	if (!succeeded && (!weight || (successes == t->successes && !t->is_lock)))
+	if (!succeeded && (!e.weight || (successes == t->successes && !t->is_lock)))
 		return;
 	count_in_tally(a, &t->tally, op, end, succeeded);
-	t->weight = succeeded ? 0 : t->weight + weight * (t->tally.failures - failures);
+	t->weight = succeeded ? 0 : t->weight + e.weight * (t->tally.failures - failures);
+	t->node = e.node;
 	t->successes = succeeded ? 0 : successes;
 }
 
@@ -226,17 +233,17 @@ static void complete(const struct reader *r, struct operation *op, struct moment
 	const enum outcome outcome = is_ok || is_negative ? SERVED : is_refusal(r) ? REFUSED : FAILED;
 	/* A lock that is never granted again has failed, although each reply is a result. */
 	const bool succeeded = is_ok || (is_negative && !wire_is(&r->field[F], "acquire"));
-	unsigned weight;
+	struct evidence evidence;
 
 	op->is_pending = false;
 	op->node = find_node(r, op->node);
 	if (is_negative)
 		op->effect = EFFECT_READ;
-	weight = count_at_nodes(a, op, at, outcome);
+	evidence = count_at_nodes(a, op, at, outcome);
 	a->reads += outcome == SERVED && op->effect & EFFECT_READ;
 	a->writes += outcome == SERVED && op->effect & EFFECT_WRITE;
 	for (size_t i = 0; i < 2 && op->target[i] != INDEX_NONE; i++)
-		count_at_target(a, &a->target[op->target[i]], op, at, succeeded, weight);
+		count_at_target(a, &a->target[op->target[i]], op, at, succeeded, evidence);
 	a->changing += op->may_change && !wire_is(&r->field[TYPE], "fail");
 	a->coverage->counts.unknown += op->may_change && wire_is(&r->field[TYPE], "info");
 	if (!is_ok)

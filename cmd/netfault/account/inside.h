@@ -41,6 +41,7 @@ struct target {
 	struct tally tally;
 	uint64_t weight;                /* of the tally's failures */
 	uint64_t successes;             /* of all operations with its effect, at its last failure */
+	const struct tally *node;       /* of that failure */
 };
 
 struct change {

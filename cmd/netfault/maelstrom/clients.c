@@ -194,6 +194,12 @@ static void complete_ok(struct maelstrom *m, struct op *op, const struct buf *co
 	histogram_add(&m->latency, m->now_ns - op->start_ns);
 }
 
+/* A store may always refuse such a transaction, for example if it spans two shards. */
+static bool has_several_steps(const struct op *op)
+{
+	return !strcmp(op->f, "txn") && memmem(op->invoke.at, op->invoke.len, "],[", 3);
+}
+
 /*
  * Ends an operation that failed or has an unknown outcome. After an unknown outcome, the client continues as a new
  * process. An unanswered read changed nothing, so it counts as failed. A final read is retried.
@@ -203,8 +209,9 @@ static void complete_without_result(struct maelstrom *m, struct op *op, bool unk
 	unknown &= !is_read(op) && strcmp(op->f, "assign") != 0;
 	clear_in_flight(m, op);
 	op->free_ns = m->now_ns + again_ns;
-	/* A store may always abort some transactions.  And probes that conflict must not be repeated at the same time. */
-	op->repeats += op->is_probe && op->probed == EFFECT_BOTH && strcmp(op->f, "txn") != 0;
+	if (op->is_probe && op->probed == EFFECT_BOTH)
+		op->repeats = unknown || !has_several_steps(op) ? op->repeats + 1 : 0;
+	/* Probes that conflict must not be repeated at the same time. */
 	op->free_ns += op->is_probe ? op->node * probe_ns : 0;
 	record(m, op, unknown ? HISTORY_LINE_INFO : HISTORY_LINE_FAIL, &op->invoke, code);
 	if (unknown)
