@@ -138,6 +138,8 @@ void job_check(const struct job *j)
 	check_plan(j);
 	check_stream(j);
 	warn_ignored(j);
+	if (j->fleet.list)
+		mistake_file_as_list(j->fleet.list);
 	if (j->literal)
 		return;
 	if (j->operands == (j->diff ? 3 : 1))

@@ -58,6 +58,19 @@ is_silent() {
 	is_silent -n '[::1]:80,[fe80::1],/run/a.sock,http://[::1]:80' key
 }
 
+@test "a misspelt file of --diff gets one warning, with remedies that work" {
+	printf 'a\nb\n' | tee old >new.txt
+	warns "NEW 'nwe.txt' is not an existing file" --diff old nwe.txt key
+	assert_regex "$stderr" $'^[^\n]*correct the file.s name, or write nwe.txt=1 if it is a node$'
+	is_silent --diff old nwe.txt=1 key
+	warns "OLD 'odl' is not an existing file" --diff odl new.txt key
+	warns "OLD 'odl.txt' is not an existing file" --diff odl.txt a,b key
+	warns 'omit the @' --diff a,b @new.txt key
+	warns 'use <(COMMAND)' --diff a,b - key
+	is_silent --diff a,b <(cat old) key
+	is_silent --diff a b key
+}
+
 @test "a heading, markup or a setting in a file of nodes" {
 	for line in '[caches]' '[caches:vars]' servers: '```' '```text' '~~~' --- '[' '<servers>' //old ';old' Host \
 		'web[01:20].example' ansible_user=root "'a'" '<!--' '|---|' '|a|' ___ 'servers=(' 'NODES="a' '${HOST}:80' endpoint; do

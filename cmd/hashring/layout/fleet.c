@@ -10,6 +10,7 @@
 
 #include "lib/base/cli/opt.h"
 #include "cmd/hashring/nodes/census.h"
+#include "cmd/hashring/nodes/mistake.h"
 #include "cmd/hashring/layout/fleet_read.h"
 #include "cmd/hashring/config/envoy/like_envoy.h"
 #include "cmd/hashring/layout/warnings.h"
@@ -314,8 +315,10 @@ void fleet_load_two(struct fleet *was, struct fleet *is, const struct fleet_conf
 	file = conf.file;
 	conf.numbered = was->state.numbering.bucket != NULL;
 	load_either(&is->state, "NEW", is_text, &conf);
-	if (!file != !conf.file && !strpbrk(file ? is_text : was_text, ",="))
-		warn("'%s' is not an existing file, so it is used as a node's name", file ? is_text : was_text);
+	if (!file)
+		mistake_missing_file("OLD", was_text, conf.file);
+	if (!conf.file)
+		mistake_missing_file("NEW", is_text, file);
 	if (!is->state.algo && was->state.numbering.bucket)
 		fleet_or_die(change(&was->state, &is->state, &conf, &f), &f);
 	else if (!is->state.algo)

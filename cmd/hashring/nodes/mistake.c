@@ -165,18 +165,46 @@ static bool is_file_name(const char *word)
 void mistake_single_node(const char *option, const char *list)
 {
 	uint64_t count = server_number(list, strlen(list));
-	const char *file = list + (*list == '@');       /* as curl names a file */
-	struct buf word = { 0 };
-
-	buf_put_shell_word(&word, file);
 	if (count > 1 && count != UINT64_MAX)
 		warn("%s %s is one node named '%s', not %s nodes; list the names, such as a,b,c or \"$(seq -s, 0 %llu)\"", option,
 		     list, list, list, (unsigned long long)count - 1);
 	else if (is_number_range(list))
 		warn("%s: '%s' is used as a node's name, but %s", option, list, range);
-	else if (is_file_name(file))
-		warn("%s %s is one node named '%s'; to read the nodes from that file, use -f%.*s", option, list, list,
-		     (int)word.len, word.at);
+}
+
+/* Skips the @ with which curl names a file. */
+static const char *without_at_sign(const char *word)
+{
+	return word + (*word == '@');
+}
+
+void mistake_file_as_list(const char *list)
+{
+	struct buf word = { 0 };
+
+	if (strchr(list, ',') || !is_file_name(without_at_sign(list)))
+		return;
+	buf_put_shell_word(&word, without_at_sign(list));
+	warn("--nodes %s is one node named '%s'; to read the nodes from that file, use -f%.*s", list, list, (int)word.len, word.at);
+	buf_release(&word);
+}
+
+void mistake_missing_file(const char *which, const char *list, bool other_is_file)
+{
+	const char *remedy = "correct the file's name";
+	struct buf weighted = { 0 }, word = { 0 };
+
+	if (strpbrk(list, ",=") || !(other_is_file || is_file_name(without_at_sign(list))))
+		return;
+	if (*list == '@')
+		remedy = "to read a file, omit the @";
+	else if (!strcmp(list, "-"))
+		remedy = "to read the output of a command, use <(COMMAND)";
+	buf_printf(&weighted, "%s=1", list);
+	buf_put_shell_word(&word, weighted.at);
+	warn("%s '%s' is not an existing file, so it is used as a node's name; %s, or write%.*s if it is a node", which, list,
+	     remedy, (int)word.len, word.at);
+	buf_release(&weighted);
 	buf_release(&word);
 }
 

@@ -11,8 +11,14 @@
 const char *mistake_in_file(struct wire_text name, bool first);
 const char *mistake_in_list(struct wire_text name);
 
-/* Warns if a list of one node looks like a count or a file name.  `option` is --nodes, or OLD or NEW of --diff. */
+/* Warns if a list of one node looks like a count or a range.  `option` is --nodes, or OLD or NEW of --diff. */
 void mistake_single_node(const char *option, const char *list);
+
+/* Warns if the argument of --nodes looks like a file name. */
+void mistake_file_as_list(const char *list);
+
+/* Warns if OLD or NEW of --diff is not a file, but was probably meant as one. */
+void mistake_missing_file(const char *which, const char *list, bool other_is_file);
 
 /* Warns if the only key operand is the name of a file. */
 void mistake_file_as_key(const char *key);
