@@ -294,6 +294,17 @@ static void add_choices(void)
 	}
 }
 
+/*
+ * True if the ring can wait for the keys, which may be few.  Threads share the ring, and --stats and --draw use all its points.
+ * A router must reply promptly to every request.  --split must not empty its files and then find that memory is short.
+ */
+static bool can_be_lazy(const struct job *j)
+{
+	const bool threads = j->threads > 1 && j->operands == (j->diff ? 2 : 0);
+
+	return !(threads || j->stats || j->draw || j->requests || j->reload || j->split || j->split_old);
+}
+
 static void parse(struct job *j, int argc, char **argv)
 {
 	bool given[OPT_END] = { 0 };
@@ -333,6 +344,7 @@ static void parse(struct job *j, int argc, char **argv)
 	if (j->bound && !j->fleet.algo && !j->fleet.state)
 		j->fleet.algo = ring_algo_find("hrw");
 	j->fleet.ring.cpu = fleet_cpu();
+	j->fleet.lazy = can_be_lazy(j);
 }
 
 int main(int argc, char **argv)

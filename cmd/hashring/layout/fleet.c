@@ -130,6 +130,7 @@ static int build(struct fleet *fl, const struct fleet_conf *conf, struct fleet_f
 	s->like.set.zeros_count = conf->like && ring_algo_zero(s->algo) == RING_ZERO_COUNTS;
 	s->like.set.weighed = conf->like && s->nodes.weighed && !strcmp(ring_algo_name(s->algo), "spymemcached");
 	s->like.set.passes_full = conf->like && !strncmp(ring_algo_name(s->algo), "haproxy", 7);
+	s->like.set.lazy = conf->lazy;
 	ring.set = &s->like.set;
 
 	if (!(traits & (RING_LISTED | RING_NUMBERED)))

@@ -22,6 +22,7 @@ struct fleet_conf {
 	uint32_t capacity;              /* of a new numbering; 0 chooses */
 	bool numbered;                  /* the list's order is the numbering */
 	bool warn_size;
+	bool lazy;                      /* one thread looks keys up, and calls ring_prepare first */
 };
 
 /* The ring points into it: it stays where it was made. */

@@ -201,6 +201,7 @@ void mistake_missing_file(const char *which, const char *list, bool other_is_fil
 	else if (!strcmp(list, "-"))
 		remedy = "to read the output of a command, use <(COMMAND)";
 	buf_printf(&weighted, "%s=1", list);
+	buf_putc(&weighted, '\0');
 	buf_put_shell_word(&word, weighted.at);
 	warn("%s '%s' is not an existing file, so it is used as a node's name; %s, or write%.*s if it is a node", which, list,
 	     remedy, (int)word.len, word.at);

@@ -82,6 +82,7 @@ void explain_key(FILE *out, const struct fleet *fl, const struct route *route, c
 		die(EXIT_DATA, "%s", error);
 	route_hash(route, &hashed, 1, &hash);
 	buf_release(&decoded);
+	route_prepare(route, &hash, 1);
 	ring_explain(fl->ring, hash, &why);
 	owner[0] = why.owner;
 	if (route->replicas > 1 || route->placed) {

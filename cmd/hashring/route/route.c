@@ -80,10 +80,17 @@ static bool take_place(struct bound *b, const uint32_t *owner, uint32_t n)
 	return n > 0;
 }
 
+void route_prepare(const struct route *r, const uint64_t *hash, size_t n)
+{
+	if (ring_prepare(r->ring, hash, n) != RING_OK)
+		die(EXIT_SYSTEM, "cannot allocate the ring of %u nodes", r->nodes->n);
+}
+
 size_t route_hashes(const struct route *r, struct route_work *w, struct flow_work *flow, size_t n)
 {
 	uint32_t *first = w->picker ? w->first : w->owner;
 
+	route_prepare(r, w->hash, n);
 	ring_owner(r->ring, w->hash, n, first);
 	for (size_t i = 0; i < n && r->keys.optional; i++)
 		if (keys_none(&w->keys.key[i]))

@@ -100,6 +100,14 @@ static inline bool among(const uint32_t *list, uint32_t n, uint32_t node)
 	return false;
 }
 
+/* circle.c: the state of a lazy ring */
+struct circle_lazy {
+	bool partial;                   /* the ring has only the points of the last scan, if any */
+	size_t cost;                    /* of all scans */
+	const uint64_t *nearest;        /* during a scan: `hashes` points per node with weight */
+	size_t hashes;
+};
+
 struct anchor { uint32_t *A, *K; uint32_t capacity, working; };
 struct maglev { uint32_t *entry; uint32_t size; };
 
@@ -114,6 +122,7 @@ struct ring {
 	uint32_t owners_max;            /* of one key: `live`, unless the layout allows fewer */
 	uint64_t weight;                /* sum */
 	struct points points;           /* ring, the ketama family, nginx, haproxy, cassandra */
+	struct circle_lazy lazy;
 	struct hrw hrw;
 	struct anchor anchor;
 	struct maglev maglev;           /* maglev, envoy-maglev, redis, the modulo of others */

@@ -5,58 +5,136 @@
  * as four little-endian bytes.  Nothing is normalised by the other nodes, so a
  * node that comes, goes or changes its weight moves no key between two others.
  * Equal points go to the first name.
+ *
+ * A lazy ring starts without points.  For a few hashes, a *scan* computes every point once, and keeps only each node's first
+ * point at or after each hash.  Clockwise from such a hash, the nodes then first appear in the same order as on the whole
+ * ring.  So its owner, its replicas and its explanation are the same, and come from the same code.
  */
 #include "lib/core/ring/algo.h"
 #include "lib/core/ring/hash.h"
 #include "lib/core/ring/lanes.h"
 
-#include <string.h>
+#include <stdlib.h>
 
-enum { BATCH = 64 };
+enum {
+	BATCH = 256,
+	SCAN_HASHES_MAX = 32,
+	SCAN_SAVING_MIN = 8,            /* a scan keeps at most one point in so many */
+};
+
+/* Rough costs, in comparisons of every point with one hash.  Scans stop before they cost more than the whole ring. */
+enum { COST_OF_POINTS = 5, COST_OF_RING = 50 };
 
 static uint32_t points_a_weight(const struct ring *r)
 {
 	return r->conf.points ? r->conf.points : RING_POINTS_DEFAULT;
 }
 
+/* Computes up to BATCH points of the node, starting with number `first`.  Returns how many, or 0 after the last. */
+static uint32_t node_points(const struct ring *r, const struct ring_node *node, uint32_t first, uint64_t point[BATCH])
+{
+	const uint32_t left = node->weight * points_a_weight(r) - first, n = left < BATCH ? left : BATCH;
+
+	if (n)
+		siphash_series(r->conf.key, node->name, node->name_len, first, n, point, r->conf.cpu);
+	return n;
+}
+
 static int circle_points(const struct ring *r, struct points_sink *sink)
 {
-	static const uint8_t zero[4];
-	uint8_t label[BATCH][RING_NAME_BYTES_MAX + sizeof zero];
-	struct ring_key keys[BATCH];
-	uint64_t hash[BATCH];
+	uint64_t point[BATCH];
 
-	for (uint32_t i = 0; i < r->n; i++) {
-		const struct ring_node *node = &r->nodes[i];
-		uint64_t count = (uint64_t)node->weight * points_a_weight(r);
-		uint32_t batch = count < BATCH ? (uint32_t)count : BATCH;
-
-		for (uint32_t b = 0; b < batch; b++) {
-			memcpy(label[b], node->name, node->name_len);
-			keys[b] = (struct ring_key){ label[b], node->name_len + sizeof zero };
-		}
-		for (uint64_t j = 0; j < count; j += batch) {
-			if (count - j < batch)
-				batch = (uint32_t)(count - j);
-			for (uint32_t b = 0; b < batch; b++) {
-				uint32_t c = (uint32_t)j + b;
-				uint8_t le[4] = { (uint8_t)c, (uint8_t)(c >> 8), (uint8_t)(c >> 16), (uint8_t)(c >> 24) };
-
-				memcpy(label[b] + node->name_len, le, sizeof le);
-			}
-			siphash_batch(r->conf.key, keys, batch, hash, r->conf.cpu);
-			for (uint32_t b = 0; b < batch; b++)
-				points_add(sink, hash[b], i);
-		}
-	}
+	for (uint32_t i = 0; i < r->n; i++)
+		for (uint32_t first = 0, n; (n = node_points(r, &r->nodes[i], first, point)); first += n)
+			for (uint32_t b = 0; b < n; b++)
+				points_add(sink, point[b], i);
 	return RING_OK;
+}
+
+static int build_whole(struct ring *r)
+{
+	return points_build(&r->points, r, circle_points, r->weight * points_a_weight(r), NULL);
+}
+
+/* Returns the least of `least` and the clockwise distances from the hash to the points. */
+static uint64_t least_distance(uint64_t least, uint64_t hash, const uint64_t *point, uint32_t n)
+{
+	for (uint32_t b = 0; b < n; b++)
+		if (point[b] - hash < least)
+			least = point[b] - hash;
+	return least;
+}
+
+/* Sets nearest[k] to the node's first point at or after hash[k]. */
+static void scan_node(const struct ring *r, const struct ring_node *node, const uint64_t *hash, size_t hashes, uint64_t *nearest)
+{
+	uint64_t point[BATCH], distance[SCAN_HASHES_MAX];
+
+	for (size_t k = 0; k < hashes; k++)
+		distance[k] = UINT64_MAX;
+	for (uint32_t first = 0, n; (n = node_points(r, node, first, point)); first += n)
+		for (size_t k = 0; k < hashes; k++)
+			distance[k] = least_distance(distance[k], hash[k], point, n);
+	for (size_t k = 0; k < hashes; k++)
+		nearest[k] = hash[k] + distance[k];
+}
+
+static int scanned_points(const struct ring *r, struct points_sink *sink)
+{
+	const uint64_t *nearest = r->lazy.nearest;
+
+	for (uint32_t i = 0; i < r->n; i++)
+		for (size_t k = 0; k < r->lazy.hashes && r->nodes[i].weight; k++)
+			points_add(sink, *nearest++, i);
+	return RING_OK;
+}
+
+static int build_by_scan(struct ring *r, const uint64_t *hash, size_t hashes)
+{
+	uint64_t *nearest = malloc(r->live * hashes * sizeof *nearest);
+	int rc;
+
+	if (!nearest)
+		return RING_ENOMEM;
+	for (uint32_t i = 0, live = 0; i < r->n; i++)
+		if (r->nodes[i].weight)
+			scan_node(r, &r->nodes[i], hash, hashes, nearest + hashes * live++);
+	r->lazy.nearest = nearest;
+	r->lazy.hashes = hashes;
+	rc = points_build(&r->points, r, scanned_points, r->live * hashes, NULL);
+	free(nearest);
+	return rc;
+}
+
+static bool is_scan_cheaper(const struct ring *r, size_t hashes)
+{
+	if (hashes > SCAN_HASHES_MAX || r->lazy.cost > COST_OF_RING)
+		return false;
+	return hashes * r->live * SCAN_SAVING_MIN <= r->weight * points_a_weight(r);
+}
+
+int ring_prepare(struct ring *r, const uint64_t *hash, size_t n)
+{
+	int rc;
+
+	if (!r->lazy.partial || !n)
+		return RING_OK;
+	points_release(&r->points);
+	r->lazy.cost += COST_OF_POINTS + n;
+	if (is_scan_cheaper(r, n))
+		return build_by_scan(r, hash, n);
+	rc = build_whole(r);
+	r->lazy.partial = rc != RING_OK;
+	return rc;
 }
 
 static int circle_build(struct ring *r)
 {
-	if (r->weight > RING_POINTS_MAX)        /* the product could overflow */
+	/* The first condition keeps the product from overflowing. */
+	if (r->weight > RING_POINTS_MAX || r->weight * points_a_weight(r) > RING_POINTS_MAX)
 		return RING_ETOOBIG;
-	return points_build(&r->points, r, circle_points, r->weight * points_a_weight(r), NULL);
+	r->lazy.partial = r->set->lazy;
+	return r->lazy.partial ? RING_OK : build_whole(r);
 }
 
 static void circle_hash(const struct ring *r, const struct ring_key *keys, size_t n, uint64_t *hash)

@@ -13,6 +13,8 @@
 /* SipHash-2-4 (Aumasson and Bernstein 2012), 64-bit output; as libsodium's crypto_shorthash. */
 uint64_t siphash(const uint8_t key[16], const void *p, size_t len);
 void siphash_batch(const uint8_t key[16], const struct ring_key *, size_t n, uint64_t *out, unsigned cpu);
+/* The hashes of the prefix followed by each of n numbers from `first` on, as four little-endian bytes. */
+void siphash_series(const uint8_t key[16], const void *prefix, size_t len, uint32_t first, size_t n, uint64_t *out, unsigned cpu);
 
 static inline uint32_t rotl32(uint32_t x, unsigned s)
 {

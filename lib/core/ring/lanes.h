@@ -28,8 +28,18 @@ struct hrw_draw {
 	uint32_t at;                    /* index into hrw.node; RING_NONE: none */
 };
 
+/* What the messages of siphash_series have in common.  If `bits` is at least 32, the number completes a word. */
+struct sip_series {
+	uint64_t v[4];                  /* the state after the prefix's whole words */
+	uint64_t rest;                  /* the prefix's other bytes */
+	unsigned bits;                  /* their size */
+	uint64_t length;                /* the top byte of the last word */
+};
+
 struct lanes {
 	void (*siphash)(const uint8_t key[16], const struct ring_key *, size_t n, uint64_t *out, struct lanes_prefetch);
+	/* Hashes whole groups only, and returns the number of hashes. */
+	size_t (*siphash_series)(const struct sip_series *, uint32_t first, size_t n, uint64_t *out);
 	void (*md5)(const struct ring_key *, size_t n, uint64_t *out);
 	void (*hrw_draws)(const struct hrw *, uint64_t hash, int32_t *draw);
 	void (*hrw_best)(const struct hrw *, const struct hrw_class *, const uint64_t *hash, size_t n, struct hrw_draw *best);

@@ -5,5 +5,5 @@
 #include "lib/core/ring/md5_lanes.h"
 #include "lib/core/ring/siphash_lanes.h"
 
-const struct lanes lanes_avx2 = { siphash_lanes, md5_lanes, hrw_draws_lanes, hrw_best_lanes };
+const struct lanes lanes_avx2 = { siphash_lanes, siphash_series_lanes, md5_lanes, hrw_draws_lanes, hrw_best_lanes };
 #endif

@@ -46,7 +46,16 @@ struct ring_settings {
 	const struct ring_region *region;       /* cassandra; NULL: SimpleStrategy, or distinct zones if any */
 	const uint16_t *region_of;              /* the region of each zone */
 	uint32_t copies;                        /* total over regions, limited by their nodes; <= RING_REPLICAS_MAX */
+	bool lazy;                      /* ring: ring_new computes no points; see ring_prepare */
 };
+
+/*
+ * Computes the points that a lazy ring needs for these hashes: few of them for few hashes, and else all.  Does nothing to
+ * another ring.  A lazy ring serves one thread, and only ring_owner, ring_pick and ring_explain for the hashes of the last call.
+ * Returns RING_OK or RING_ENOMEM.
+ */
+__attribute__((warn_unused_result))
+int ring_prepare(struct ring *, const uint64_t *hash, size_t n);
 
 /* Returns true if the ring has the slot table of a running Redis Cluster. */
 bool ring_has_slot_table(const struct ring *);

@@ -56,16 +56,11 @@ LANES_INLINE void sip_compress(u64v a[4], u64v b[4], u64v word_a, u64v word_b)
 	b[0] ^= word_b;
 }
 
-/* Hashes SIP_GROUP keys that have `words` whole words each. */
-TARGET static void sip_hash_group(const uint64_t start[4], const struct ring_key *key, size_t words, uint64_t *hash)
+LANES_INLINE void sip_finalize(u64v a[4], u64v b[4], uint64_t *hash)
 {
 	const u64v zero = { 0 };
-	u64v a[4] = { zero + start[0], zero + start[1], zero + start[2], zero + start[3] }, b[4] = { a[0], a[1], a[2], a[3] };
-	u64v last_a = sip_last_words(key, words), last_b = sip_last_words(key + SIP_LANES, words), result;
+	u64v result;
 
-	for (size_t offset = 0; offset < 8 * words; offset += 8)
-		sip_compress(a, b, sip_words(key, offset), sip_words(key + SIP_LANES, offset));
-	sip_compress(a, b, last_a, last_b);
 	a[2] ^= 0xff;
 	b[2] ^= 0xff;
 	sip_compress(a, b, zero, zero);
@@ -74,6 +69,42 @@ TARGET static void sip_hash_group(const uint64_t start[4], const struct ring_key
 	memcpy(hash, &result, sizeof result);
 	result = b[0] ^ b[1] ^ b[2] ^ b[3];
 	memcpy(hash + SIP_LANES, &result, sizeof result);
+}
+
+/* Hashes SIP_GROUP keys that have `words` whole words each. */
+TARGET static void sip_hash_group(const uint64_t start[4], const struct ring_key *key, size_t words, uint64_t *hash)
+{
+	const u64v zero = { 0 };
+	u64v a[4] = { zero + start[0], zero + start[1], zero + start[2], zero + start[3] }, b[4] = { a[0], a[1], a[2], a[3] };
+	u64v last_a = sip_last_words(key, words), last_b = sip_last_words(key + SIP_LANES, words);
+
+	for (size_t offset = 0; offset < 8 * words; offset += 8)
+		sip_compress(a, b, sip_words(key, offset), sip_words(key + SIP_LANES, offset));
+	sip_compress(a, b, last_a, last_b);
+	sip_finalize(a, b, hash);
+}
+
+TARGET static size_t siphash_series_lanes(const struct sip_series *series, uint32_t first, size_t n, uint64_t *out)
+{
+	const struct sip_series s = *series;    /* a copy cannot alias `out` */
+	const u64v zero = { 0 };
+	size_t done = 0;
+
+#define NUMBER(i) (first + (uint64_t)(i))
+	for (u64v number = LANES64(NUMBER); n - done >= SIP_GROUP; done += SIP_GROUP, number += SIP_GROUP) {
+		u64v a[4] = { zero + s.v[0], zero + s.v[1], zero + s.v[2], zero + s.v[3] }, b[4] = { a[0], a[1], a[2], a[3] };
+		u64v word_a = s.rest | number << s.bits, word_b = s.rest | (number + SIP_LANES) << s.bits;
+
+		if (s.bits >= 32) {
+			sip_compress(a, b, word_a, word_b);
+			word_a = number >> (64 - s.bits);
+			word_b = (number + SIP_LANES) >> (64 - s.bits);
+		}
+		sip_compress(a, b, s.length | word_a, s.length | word_b);
+		sip_finalize(a, b, out + done);
+	}
+#undef NUMBER
+	return done;
 }
 
 /* True if the next SIP_GROUP keys form a group as they are. */

@@ -54,6 +54,31 @@ static void siphash_of_runs_of_similar_keys(void **state)
 	}
 }
 
+static void siphash_of_a_series_is_libsodiums(void **state)
+{
+	enum { NUMBERS = 21 };
+	static const uint8_t key[16] = { 3, [15] = 4 };
+	uint8_t text[RING_NAME_BYTES_MAX + 4];
+	uint64_t hash[NUMBERS], want;
+
+	(void)state;
+	for (size_t len = 0; len <= RING_NAME_BYTES_MAX; len++) {
+		const uint32_t first = len % 3 ? (uint32_t)next_random() / 2 : 0xfffff0;
+
+		for (size_t i = 0; i < sizeof text; i++)
+			text[i] = (uint8_t)next_random();
+		for (size_t c = 0; c < cpus_n; c++) {
+			siphash_series(key, text, len, first, NUMBERS, hash, cpus[c]);
+			for (uint32_t i = 0; i < NUMBERS; i++) {
+				for (size_t byte = 0; byte < 4; byte++)
+					text[len + byte] = (uint8_t)((first + i) >> 8 * byte);
+				crypto_shorthash((unsigned char *)&want, text, len + 4, key);
+				assert_true(hash[i] == want);
+			}
+		}
+	}
+}
+
 static void siphash_reads_nothing_beyond_a_key(void **state)
 {
 	static const uint8_t key[16];
@@ -80,6 +105,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(siphash_is_libsodiums_at_every_length),
 		cmocka_unit_test(siphash_of_runs_of_similar_keys),
+		cmocka_unit_test(siphash_of_a_series_is_libsodiums),
 		cmocka_unit_test(siphash_reads_nothing_beyond_a_key),
 	};
 
