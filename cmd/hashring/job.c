@@ -12,6 +12,7 @@
 
 #include "lib/base/os/stop.h"
 #include "cmd/hashring/input/flow_io.h"
+#include "cmd/hashring/input/header.h"
 #include "cmd/hashring/layout/caveat.h"
 #include "cmd/hashring/draw/circle.h"
 #include "cmd/hashring/report/explain.h"
@@ -37,13 +38,33 @@ struct flow_input job_input(const struct job *j)
 {
 	bool report = j->stats || j->summary || j->split || j->split_old;
 
-	if (isatty(STDIN_FILENO))
+	if (isatty(STDIN_FILENO) && !j->header_lines)
 		warn("reading keys from the terminal; press Ctrl-D to finish");
 	return (struct flow_input){
 		.fd = STDIN_FILENO, .name = "stdin", .delimiter = j->end_in, .line_bytes_max = j->line_bytes_max,
-		.csv = j->keys.csv ? j->keys.separator : '\0',
+		.csv = j->keys.csv ? j->keys.separator : '\0', .lines_before = j->header_lines,
 		.progress = isatty(STDERR_FILENO) && !isatty(STDIN_FILENO) && (report || !isatty(STDOUT_FILENO)),
 	};
+}
+
+void job_read_header(struct job *j)
+{
+	const struct flow_input input = job_input(j);
+
+	j->header_lines = header_read(&j->header, &input);
+	if (!j->header_lines)
+		return;
+	if (j->column)
+		j->keys.field = header_find(&j->header, &j->keys, j->column);
+	buf_putc(&j->header, j->end_out);
+}
+
+void job_print_header(const struct job *j)
+{
+	const bool only_keys = j->diff && !j->lines && !j->only && !j->only_old;
+
+	if (j->header.len && !(only_keys || j->json || j->stats || j->split || j->split_old))
+		flow_print(j->header.at, j->header.len);
 }
 
 /* Operands as records, with bytes behind each that may be read.  JSON over several lines is a record all the same. */
@@ -112,6 +133,7 @@ static void run(const struct job *j, struct route *route, const struct flow_sink
 		run_slots(route, sink);
 		return;
 	}
+	job_print_header(j);
 	if (!n)
 		input = job_input(j);
 	if (j->bound) {
@@ -262,7 +284,7 @@ static void run_stats(const struct job *j, struct route *route, const struct fle
 static struct split split_of(const struct job *j, const struct route *route, const char *directory)
 {
 	return (struct split){
-		.route = route, .directory = directory, .end = j->end_out,
+		.route = route, .directory = directory, .end = j->end_out, .header = &j->header,
 		.input = j->slots || j->operands > (j->diff ? 2 : 0) ? -1 : STDIN_FILENO,
 	};
 }

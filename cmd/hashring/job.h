@@ -10,6 +10,10 @@ struct job {
 	struct fleet_conf fleet;
 	struct keys_conf keys;          /* its paths point to the two below, if given */
 	struct json_path key_path, set_path;
+	const char *column;             /* the name of the key's field, or NULL */
+	bool has_header;
+	struct buf header;              /* with the terminator of the output; empty if there is none */
+	uint64_t header_lines;
 	uint32_t replicas;
 	const char *copies;             /* the argument that gave `replicas`, or NULL */
 	uint64_t bound, total;          /* in millionths; in keys; 0: not given */
@@ -31,6 +35,12 @@ struct job {
 
 /* Exits with a usage error if the options contradict each other, and warns of those that have no effect. */
 void job_check(const struct job *);
+
+/* Reads the header from stdin, and sets keys.field if `column` names it. */
+void job_read_header(struct job *);
+
+/* Prints the header, if there is one and stdout gets whole records. */
+void job_print_header(const struct job *);
 
 /* Derive from the job: how to read stdin, how to route to these nodes, and the output (call emit_init on it). */
 struct flow_input job_input(const struct job *);

@@ -76,6 +76,8 @@ static void check_stream(const struct job *j)
 		die_usage("--reload needs a file of nodes: --file or --state");
 	if (j->operands && (j->reload || j->requests))
 		die_usage("'%s': %s reads standard input, and takes no keys", j->operand[0], j->reload ? "--reload" : "--requests");
+	if (j->has_header && j->operands > (j->diff ? 2 : 0))
+		die_usage("'%s': --header reads standard input, and takes no keys; to read a file, use <FILE", j->operand[j->diff ? 2 : 0]);
 	if (j->other && !j->keys.path && !j->keys.field && !j->requests)
 		die_usage("--else needs --field, --json-key or --requests: without them, no line can lack a key");
 	if (j->requests && j->other && (!*j->other || strlen(j->other) > WIRE_NAME_BYTES_MAX || !json_utf8(j->other, strlen(j->other))))

@@ -19,7 +19,7 @@ enum option {
 	OPT_TOTAL, OPT_WARN_SIZE, OPT_JSON_KEY, OPT_LINE_MAX, OPT_JSON, OPT_JSON_SET, OPT_NULL, OPT_ONLY, OPT_SPLIT,
 	OPT_STATS, OPT_DIFF, OPT_SUMMARY, OPT_EXPLAIN, OPT_DRAW, OPT_LIKE, OPT_SECTION, OPT_REPLICATION,
 	OPT_RELOAD, OPT_HASH_TAG, OPT_ELSE, OPT_REQUESTS, OPT_NEEDS, OPT_TOP, OPT_SLOTS, OPT_LINES, OPT_ONLY_OLD,
-	OPT_SPLIT_OLD, OPT_CSV, OPT_IDENTIFY, OPT_KEY_ENCODING, OPT_END,
+	OPT_SPLIT_OLD, OPT_CSV, OPT_IDENTIFY, OPT_KEY_ENCODING, OPT_BLANKS, OPT_HEADER, OPT_END,
 };
 
 enum { BOUND_MILLIONTHS_MAX = 1000 * 1000000 };
@@ -48,9 +48,11 @@ static const struct opt options[] = {
 	{ OPT_TOTAL, "total", "N", "with --bound: expect at most N keys, and read the input once", OPT_TEXT, NULL, NULL },
 	{ OPT_WARN_SIZE, "warn-size", NULL, "warn if a ketama layout gives equal servers too few points", OPT_TEXT, NULL, NULL },
 	{ '0', "null-input", NULL, "end input and output records with NUL", OPT_TEXT, NULL, "Keys" },
-	{ 'k', "field", "N", "use field N of each line as the key", OPT_TEXT, NULL, NULL },
+	{ 'k', "field", "N", "use field N of each line as the key; with --header, also a name", OPT_TEXT, NULL, NULL },
 	{ 'd', "delimiter", "C", "separate fields by the byte C (TAB; with --csv, a comma)", OPT_TEXT, NULL, NULL },
+	{ OPT_BLANKS, "blanks", NULL, "separate fields by runs of spaces and tabs, as awk does", OPT_TEXT, NULL, NULL },
 	{ OPT_CSV, "csv", NULL, "parse fields as CSV (RFC 4180), which may be quoted", OPT_TEXT, NULL, NULL },
+	{ OPT_HEADER, "header", NULL, "copy the first line to the output instead of routing it", OPT_TEXT, NULL, NULL },
 	{ OPT_JSON_KEY, "json-key", "PATH", "use the value at PATH of each JSON line as the key, as user.id", OPT_TEXT, NULL, NULL },
 	{ OPT_KEY_ENCODING, "key-encoding", "NAME", "decode binary keys before hashing them", OPT_CHOICE, "hex base64", NULL },
 	{ OPT_HASH_TAG, "hash-tag", NULL, "hash only the {...} part of a key that has one", OPT_TEXT, NULL, NULL },
@@ -95,7 +97,8 @@ static const struct opt_guess guesses[] = {
 };
 
 static const struct opt_abbreviation abbreviations[] = {
-	{ "c", "capacity" }, { "k", "key-file" }, { "ke", "key-file" }, { "key", "key-file" }, { "key-", "key-file" }, { 0 },
+	{ "c", "capacity" }, { "k", "key-file" }, { "ke", "key-file" }, { "key", "key-file" }, { "key-", "key-file" },
+	{ "b", "bound" }, { "he", "help" }, { 0 },
 };
 
 static const struct opt_tool tool = {
@@ -158,6 +161,15 @@ static char delimiter(const struct opt_state *o)
 	return *o->argument;
 }
 
+/* A name stands for field 1 until the header is read. */
+static void parse_field(struct job *j, const struct opt_state *o)
+{
+	const bool is_number = *o->argument && !o->argument[strspn(o->argument, "0123456789")];
+
+	j->column = is_number ? NULL : o->argument;
+	j->keys.field = is_number ? opt_number(o, 1, UINT32_MAX) : 1;
+}
+
 static enum encoding key_encoding(const struct opt_state *o)
 {
 	static const char *const names[] = { "hex", "base64", NULL };
@@ -195,8 +207,10 @@ static void take_option(struct job *j, const struct opt_state *o, int id)
 	case OPT_TOTAL: j->total = opt_number(o, 1, (uint64_t)1 << 53); break;
 	case OPT_WARN_SIZE: j->fleet.warn_size = true; break;
 	case '0': j->end_in = j->end_out = '\0'; break;
-	case 'k': j->keys.field = opt_number(o, 1, UINT32_MAX); break;
+	case 'k': parse_field(j, o); break;
 	case 'd': j->keys.separator = delimiter(o); break;
+	case OPT_BLANKS: j->keys.blanks = true; break;
+	case OPT_HEADER: j->has_header = true; break;
 	case OPT_CSV: j->keys.csv = true; break;
 	case OPT_JSON_KEY: j->keys.path = json_path(o, &j->key_path); break;
 	case OPT_KEY_ENCODING: j->keys.encoding = key_encoding(o); break;
@@ -248,6 +262,8 @@ static const struct { int option, others[20]; } exclusive[] = {
 	{ 'n', { 'f' } },
 	{ OPT_JSON_SET, { OPT_JSON } },
 	{ OPT_JSON_KEY, { 'k', OPT_CSV } },
+	{ OPT_BLANKS, { 'd', OPT_CSV, OPT_JSON_KEY } },
+	{ OPT_HEADER, { OPT_REQUESTS, OPT_SLOTS, OPT_DRAW, OPT_EXPLAIN, OPT_UPDATE } },
 	{ OPT_TOP, { OPT_BOUND } },
 	{ OPT_KEY_ENCODING, { OPT_SLOTS, OPT_REQUESTS } },
 	{ OPT_ELSE, { OPT_DIFF, OPT_SLOTS, OPT_TOP, OPT_DRAW, OPT_EXPLAIN, OPT_UPDATE } },
@@ -294,6 +310,24 @@ static void add_choices(void)
 	}
 }
 
+static void settle_fields(struct job *j)
+{
+	struct keys_conf *keys = &j->keys;
+
+	if (j->column && !j->has_header)
+		die_usage("--field '%s': must be a whole number from 1 to %u, or with --header the name of a column", j->column,
+			  UINT32_MAX);
+	if ((keys->separator || keys->csv || keys->blanks) && !keys->field)
+		die_usage("%s needs --field N, the number of the field that has the key",
+			  keys->csv ? "--csv" : keys->blanks ? "--blanks" : "--delimiter");
+	if (keys->blanks)
+		keys->separator = ' ';
+	if (!keys->separator)
+		keys->separator = keys->csv ? ',' : '\t';
+	if (keys->csv && strchr("\"\r\n", keys->separator))
+		die_usage("--csv: the delimiter cannot be a quote or a line break");
+}
+
 /*
  * True if the ring can wait for the keys, which may be few.  Threads share the ring, and --stats and --draw use all its points.
  * A router must reply promptly to every request.  --split must not empty its files and then find that memory is short.
@@ -327,12 +361,7 @@ static void parse(struct job *j, int argc, char **argv)
 	check_exclusive(given);
 	if (!j->line_bytes_max)
 		j->line_bytes_max = j->requests ? WIRE_LINE_BYTES_MAX : FLOW_LINE_BYTES_DEFAULT;
-	if ((j->keys.separator || j->keys.csv) && !j->keys.field)
-		die_usage("%s needs --field N, the number of the field that has the key", j->keys.csv ? "--csv" : "--delimiter");
-	if (!j->keys.separator)
-		j->keys.separator = j->keys.csv ? ',' : '\t';
-	if (j->keys.csv && strchr("\"\r\n", j->keys.separator))
-		die_usage("--csv: the delimiter cannot be a quote or a line break");
+	settle_fields(j);
 	j->operand = argv + o.operand;
 	j->operands = argc - o.operand;
 	j->literal = !strcmp(argv[o.operand - 1], "--");
@@ -358,7 +387,10 @@ int main(int argc, char **argv)
 	if (sodium_init() < 0)
 		die(EXIT_SYSTEM, "cannot start libsodium");
 	parse(&job, argc, argv);
+	if (job.has_header)
+		job_read_header(&job);
 	status = job_run(&job);
+	buf_release(&job.header);
 	json_path_release(&job.key_path);
 	json_path_release(&job.set_path);
 	finish(status);

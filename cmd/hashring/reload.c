@@ -196,6 +196,7 @@ enum exit_status reload_run(const struct job *j)
 
 	reload_init(&l.reload, j);
 	lines_init(&l);
+	job_print_header(j);
 	flow_run(&input, &sink, 1);
 	lines_release(&l);
 	reload_release(&l.reload);

@@ -21,7 +21,7 @@ const uint8_t *csv_record_end(struct csv_scan *, const uint8_t *at, const uint8_
 
 /*
  * Checks a whole record, and decodes field `field` (from 1) into `text`, which needs the record's size.  key->p is NULL if
- * the record has fewer fields.  Returns NULL, or a description of the error and in *bad the number of its field.
+ * the record has fewer fields.  Field 0 only checks.  Returns NULL, or a description of the error and in *bad its field's number.
  */
 const char *csv_field(struct ring_key record, char separator, uint64_t field, uint8_t *text, struct ring_key *key,
 		      uint64_t *bad);

@@ -8,13 +8,18 @@
 
 enum { UNIT_BYTES_MAX = 8 };    /* of a sign, currency or unit beside a number, with its space */
 
-static const struct { char delimiter; const char *single_field, *inner_commas; } others[] = {
-	{ '\t', "the line is a single field, but contains a tab; to split at tabs, use -d '\\t'",
+#define USE_BLANKS "the lines have no tab, so each is a single field; to split at blanks, use --blanks"
+
+/* A line of a log has blanks, and often another delimiter too. */
+#define SINGLE_FIELD(what, remedy) "the line is a single field, but contains " what "; " remedy, USE_BLANKS "; " remedy
+
+static const struct { char delimiter; const char *single_field, *with_blanks, *inner_commas; } others[] = {
+	{ '\t', SINGLE_FIELD("a tab", "to split at tabs, use -d '\\t'"),
 	  "lines are split at commas, but their fields seem to be separated by tabs; use -d '\\t'" },
-	{ ';', "the line is a single field, but contains a semicolon; to split at semicolons, use -d ';'",
+	{ ';', SINGLE_FIELD("a semicolon", "to split at semicolons, use -d ';'"),
 	  "lines are split at commas, but their fields seem to be separated by semicolons; use -d ';'" },
-	{ ',', "the line is a single field, but contains a comma; to split at commas, use --csv without -d", NULL },
-	{ '|', "the line is a single field, but contains a vertical bar; to split at bars, use -d '|'",
+	{ ',', SINGLE_FIELD("a comma", "to split at commas, use --csv without -d"), NULL },
+	{ '|', SINGLE_FIELD("a vertical bar", "to split at bars, use -d '|'"),
 	  "lines are split at commas, but their fields seem to be separated by vertical bars; use -d '|'" },
 };
 
@@ -129,20 +134,36 @@ static bool contains(const struct keys_conf *conf, struct ring_key line, char by
 	return memchr(line.p, byte, line.len) != NULL;
 }
 
+/* True if fields are split at tabs, but the records have only spaces.  With --else, only field 1 is then a whole line. */
+static bool needs_blanks(const struct keys_conf *conf, const struct ring_key *record, size_t n)
+{
+	bool spaces = false;
+
+	if (conf->separator != '\t' || conf->csv || (conf->optional && conf->field > 1))
+		return false;
+	for (size_t i = 0; i < n; i++) {
+		if (contains(conf, record[i], '\t'))
+			return false;
+		spaces |= contains(conf, record[i], ' ');
+	}
+	return spaces;
+}
+
 const char *delimiter_warning(const struct keys_conf *conf, const struct ring_key *record, size_t n)
 {
 	const size_t mark = mark_utf8(record->p, record->len);
 	const struct ring_key line = { record->p + mark, record->len - mark };
-	const bool single_field = !contains(conf, line, conf->separator);
+	const bool single_field = !contains(conf, line, conf->separator) && !(conf->blanks && contains(conf, line, '\t'));
+	const bool blanks = needs_blanks(conf, record, n);
 
 	for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
 		const char other = others[i].delimiter;
 
 		if (single_field && !conf->optional && contains(conf, line, other))
-			return others[i].single_field;
+			return blanks ? others[i].with_blanks : others[i].single_field;
 		if (conf->separator == ',' && other != ',' &&
 		    (is_table(record, n, line, other) || has_later_table(record, n, other)))
 			return others[i].inner_commas;
 	}
-	return NULL;
+	return blanks ? USE_BLANKS : NULL;
 }

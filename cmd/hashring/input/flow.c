@@ -395,7 +395,7 @@ static void *thread_main(void *arg)
 
 void flow_run(const struct flow_input *input, const struct flow_sink *sink, unsigned threads)
 {
-	struct flow f = { .input = input, .sink = sink, .started_ns = monotonic_ns() };
+	struct flow f = { .input = input, .sink = sink, .lines = input->lines_before, .started_ns = monotonic_ns() };
 	struct thread thread[FLOW_THREADS_MAX] = { 0 };
 	struct stat st;
 	off_t at = lseek(input->fd, 0, SEEK_CUR);

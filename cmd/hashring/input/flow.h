@@ -68,6 +68,7 @@ struct flow_input {
 	char csv;                       /* the field separator if records are CSV, else 0 */
 	bool table;                     /* every line has a tab, and lines may also end with a lone CR */
 	size_t line_bytes_max;
+	uint64_t lines_before;          /* already read from fd */
 	bool progress;                  /* on stderr, once a second */
 };
 

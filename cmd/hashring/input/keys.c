@@ -32,6 +32,33 @@ static bool take_field(const struct ring_key *record, uint64_t field, char separ
 	return true;
 }
 
+/* A record has a newline only with -0, or as an operand. */
+static bool is_blank(uint8_t byte)
+{
+	return byte == ' ' || byte == '\t' || byte == '\n';
+}
+
+static bool find_word(const struct ring_key *record, uint64_t field, struct ring_key *key)
+{
+	const uint8_t *at = record->p, *end = record->p + record->len, *start;
+
+	do {
+		while (at < end && is_blank(*at))
+			at++;
+		if (at == end)
+			return false;
+		for (start = at; at < end && !is_blank(*at); )
+			at++;
+	} while (--field);
+	*key = (struct ring_key){ start, (size_t)(at - start) };
+	return true;
+}
+
+bool keys_field(const struct keys_conf *conf, const struct ring_key *record, uint64_t field, struct ring_key *key)
+{
+	return conf->blanks ? find_word(record, field, key) : take_field(record, field, conf->separator, key);
+}
+
 static bool take_json(const struct keys_conf *conf, struct keys *k, size_t *text_len, struct flow_work *w,
 		      const struct ring_key *record, size_t i)
 {
@@ -84,8 +111,8 @@ static bool take_missing_field(const struct keys_conf *conf, struct flow_work *w
 {
 	*key = (struct ring_key){ none, 0 };
 	if (!conf->optional)
-		flow_fail(w, EXIT_DATA, "no field %llu; check the delimiter (-d), or use --else NODE for such lines",
-			  (unsigned long long)conf->field);
+		flow_fail(w, EXIT_DATA, "no field %llu; %suse --else NODE for such lines", (unsigned long long)conf->field,
+			  conf->blanks ? "" : "check the delimiter (-d), or ");
 	return conf->optional;
 }
 
@@ -190,8 +217,7 @@ static size_t take_keys(const struct keys_conf *conf, struct keys *k, struct flo
 	}
 	if (conf->csv)
 		return take_csv(conf, k, w, record, n);
-	while (i < n && (take_field(&record[i], conf->field, conf->separator, &k->key[i]) ||
-			 take_missing_field(conf, w, &k->key[i])))
+	while (i < n && (keys_field(conf, &record[i], conf->field, &k->key[i]) || take_missing_field(conf, w, &k->key[i])))
 		i++;
 	warn_of_quotes(conf, k, w, record, i);
 	return i;

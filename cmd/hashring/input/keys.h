@@ -9,6 +9,7 @@
 struct keys_conf {
 	uint64_t field;                 /* from 1; 0: the whole record */
 	char separator;                 /* of fields */
+	bool blanks;                    /* runs of blanks separate fields, as in awk; the separator is a space */
 	bool csv;                       /* fields may be quoted (csv.h) */
 	const struct json_path *path;   /* the key's, or NULL */
 	const struct json_path *set;    /* where the owner goes, or NULL; needs `path` */
@@ -35,6 +36,9 @@ struct keys {
  */
 size_t keys_take(const struct keys_conf *, struct keys *, struct flow_work *, const struct ring_key *record, size_t n);
 void keys_release(struct keys *);
+
+/* Finds a field (from 1) of a record that is not CSV.  Returns false if the record has fewer fields. */
+bool keys_field(const struct keys_conf *, const struct ring_key *record, uint64_t field, struct ring_key *key);
 
 /* Replaces *key by the bytes to hash.  `room` is from encoding_reserve.  Returns NULL, or why the key is invalid. */
 const char *keys_hashed(const struct keys_conf *, struct buf *room, struct ring_key *key);

@@ -96,6 +96,7 @@ void split_init(struct split *s)
 		f->fd = open(f->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
 		if (f->fd < 0)
 			die(EXIT_SYSTEM, "cannot create '%s': %s", f->path, strerror(errno));
+		flow_write(f->fd, f->path, s->header->at, s->header->len);
 	}
 }
 

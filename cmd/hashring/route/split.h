@@ -8,6 +8,7 @@ struct split {
 	const struct route *route;
 	const char *directory;
 	char end;                       /* of a record */
+	const struct buf *header;       /* begins every file; may be empty */
 	int input;                      /* when it would block, what is held is written; -1: none */
 	struct split_file *file;        /* split.c's, one a node */
 	size_t buffer_bytes;
