@@ -54,7 +54,7 @@ static const struct opt options[] = {
 	{ OPT_CSV, "csv", NULL, "parse fields as CSV (RFC 4180), which may be quoted", OPT_TEXT, NULL, NULL },
 	{ OPT_HEADER, "header", NULL, "copy the first line to the output instead of routing it", OPT_TEXT, NULL, NULL },
 	{ OPT_JSON_KEY, "json-key", "PATH", "use the value at PATH of each JSON line as the key, as user.id", OPT_TEXT, NULL, NULL },
-	{ OPT_KEY_ENCODING, "key-encoding", "NAME", "decode binary keys before hashing them", OPT_CHOICE, "hex base64", NULL },
+	{ OPT_KEY_ENCODING, "key-encoding", "NAME", "decode binary keys before hashing them", OPT_CHOICE, "hex base64 uuid", NULL },
 	{ OPT_HASH_TAG, "hash-tag", NULL, "hash only the {...} part of a key that has one", OPT_TEXT, NULL, NULL },
 	{ OPT_ELSE, "else", "NODE", "assign lines without a key to NODE", OPT_TEXT, NULL, NULL },
 	{ OPT_REQUESTS, "requests", NULL, "route faultline requests to the owner of their keys", OPT_TEXT, NULL, NULL },
@@ -90,7 +90,7 @@ static const struct opt_guess guesses[] = {
 	  "print several owners per key with --replicas, as in: hashring -n a,b,c --replicas 2 alice" },
 	{ "--weight --weights", "append the weight to the node's name, as in: hashring -n a,b=2,c alice" },
 	{ "--keys --lookup --get --find", "pass the keys as operands or on standard input, as in: hashring -n a,b,c alice bob" },
-	{ "--hex --base64 --binary --encoding --decode --key-format",
+	{ "--hex --base64 --uuid --binary --encoding --decode --key-format",
 	  "decode binary keys with --key-encoding, as in: hashring -n a,b,c --key-encoding hex 00ff" },
 	{ "--balance --distribution", "report the balance with --stats, as in: seq 1000 | hashring -n a,b,c --stats" },
 	{ 0 },
@@ -172,9 +172,10 @@ static void parse_field(struct job *j, const struct opt_state *o)
 
 static enum encoding key_encoding(const struct opt_state *o)
 {
-	static const char *const names[] = { "hex", "base64", NULL };
+	static const char *const names[] = { "hex", "base64", "uuid", NULL };
+	static const enum encoding encodings[] = { ENCODING_HEX, ENCODING_BASE64, ENCODING_UUID };
 
-	return opt_choice(o, "encoding", o->argument, names) == 0 ? ENCODING_HEX : ENCODING_BASE64;
+	return encodings[opt_choice(o, "encoding", o->argument, names)];
 }
 
 static const struct json_path *json_path(const struct opt_state *o, struct json_path *path)

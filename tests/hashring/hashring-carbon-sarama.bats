@@ -33,6 +33,25 @@ agrees() {
 	agrees fnv1a_ch 3 diverse g{1..4}:2004:{i928,b} h{1..3}:2004
 }
 
+# relay_differences LAYOUT [INSTANCE]: prints how many of 2000 owners among 20 nodes differ from carbon-c-relay's.
+relay_differences() {
+	seq -f 'web%.0f.cpu' 2000 >keys
+	seq 20 | sed "s/.*/127.0.0.&:2003${2:+=$2&}/" >servers
+	printf '%s\n' "cluster main $1" "$(<servers)" ';' 'match * send to main;' >relay.conf
+	carbon-c-relay -t -f relay.conf <keys | awk '/^ +127[.]/ { print $1 }' | tail -n 2000 >theirs
+	hashring -a "$1" -f <(tr '=' : <servers) <keys 2>/dev/null | cut -f 2 | cut -d : -f 1,2 |
+		paste - theirs | awk '$1 != $2 { n++ } END { print n + 0 }'
+}
+
+@test "carbon-c-relay differs as hashring-layouts(7) states" {
+	assert [ "$(relay_differences fnv1a_ch)" -gt 1000 ]
+	for layout in carbon_ch fnv1a_ch; do
+		differences=$(relay_differences $layout i)
+		assert [ "$differences" -gt 0 ]
+		assert [ "$differences" -le 20 ]
+	done
+}
+
 # The build takes 10 CPU seconds.  hashring-placement.bats checks that the owners of this layout do not change.
 # bats test_tags=long
 @test "sarama agrees for binary and empty keys" {

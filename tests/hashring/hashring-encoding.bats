@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# hashring --key-encoding: binary keys as hex or base64.
+# hashring --key-encoding: binary keys as hex, base64 or a uuid.
 # bats file_tags=tool:hashring,tier:quick
 # inputs: hashring
 
@@ -47,6 +47,31 @@ hash_of() {
 	run -3 hashring -n a --key-encoding hex --explain 0
 	run -3 hashring -n a --key-encoding hex 00 0
 	assert_line --partial operand:2:
+}
+
+@test "a uuid is hashed as its 16 bytes" {
+	expected=$(hash_of --key-encoding hex --explain 00112233445566778899aabbccddeeff)
+	for uuid in 00112233-4455-6677-8899-{aabbccddeeff,AABBCCDDEEFF}; do
+		assert_equal "$(hash_of --key-encoding uuid --explain "$uuid")" "$expected"
+	done
+	for bad in 00112233{44556677,-4455-6677-,_4455_6677_}8899aabbccddeeff 00112233-4455-6677-8899-aabbccddeef{,g,f0}; do
+		run -3 hashring -n a --key-encoding uuid "$bad"
+		assert_output --partial 'operand:1: the key is not valid as a uuid'
+	done
+	run -3 hashring -n a --key-encoding hex "$uuid"
+	assert_output --partial 'use --key-encoding uuid'
+}
+
+@test "only cassandra warns of a uuid that is hashed as text, and once" {
+	{ seq 1000; seq -f '00112233-4455-6677-8899-%012.0f' 1000; } >keys
+	for mode in '-n a,b'{,' --stats',' --csv -k1'} '--diff a,b a,b,c' "-n a,b --explain $(tail -n 1 keys)"; do
+		read -ra options <<<"$mode"
+		hashring -a cassandra "${options[@]}" <keys 2>warnings >/dev/null
+		assert_equal "$(grep -c 'use --key-encoding uuid' warnings)" 1
+	done
+	hashring -n a,b <keys 2>warnings >/dev/null
+	tail -n 5 keys | hashring -a cassandra -n a,b --key-encoding uuid 2>>warnings >/dev/null
+	assert_equal "$(<warnings)" ''
 }
 
 @test "an unknown encoding, --slots and --requests are usage errors" {

@@ -416,6 +416,27 @@ ring_txt() {
 	refuses status.txt ":2: this is the output of \`nodetool status\`, which has no tokens: use \`nodetool ring\`" --like cassandra
 }
 
+@test "cassandra: a ring of another partitioner is refused with that cause" {
+	for token in 85070591730234615865843651857942052864 6a6b ff00 'Token(bytes[00])'; do
+		printf '%s\n' 'Datacenter: dc1' "$token" '10.0.0.1 r1 Up Normal 1 KiB 50% 0' "10.0.0.2 r1 Up Normal 1 KiB 50% $token" >ring.txt
+		run -3 hashring --like cassandra -f ring.txt key
+		assert_output --regexp '^hashring: ring.txt:4: the token .* only Murmur3Partitioner is supported$'
+	done
+}
+
+@test "cassandra: a keyspace with tablets gets a warning" {
+	ring_txt
+	statement="CREATE KEYSPACE tablets WITH replication = {'class': 'NetworkTopologyStrategy', 'dc2': '1'}"
+	for option in "tablets = {'enabled': true}" "TABLETS={'initial':8}" "tablets = { 'initial': 0, 'enabled': 'true' }"; do
+		run -0 hashring --like cassandra -f ring.txt --replication "$statement AND $option;" 123
+		assert_line --partial 'the keyspace has tablets'
+	done
+	for option in 'durable_writes = true' "tablets = {'enabled': false}" "tablets = {'enabled':'FALSE'}; CREATE TABLE t WITH tablets = {}"; do
+		run -0 hashring --like cassandra -f ring.txt --replication "$statement AND $option;" 123
+		refute_output --partial tablets
+	done
+}
+
 @test "cassandra: a strategy that is neither is refused, and the whole statement is taken" {
 	ring_txt
 	run --separate-stderr hashring --like cassandra -f ring.txt \

@@ -30,6 +30,43 @@ load ../lib/setup
 	run -0 hashring -a carbon_ch -n 'a:2004:a, b:2004:b' key
 }
 
+@test "a list may continue on indented lines, but a line break is not a comma" {
+	hashring -a carbon_ch -n a:2004:a,b:2004:b,c:2004:c {1..20} >expected
+	hashring -a carbon_ch -n $'\n  a:2004:a,\r\n\tb:2004:b\n  , c:2004:c\n' {1..20} | cmp - expected
+	run -0 hashring --diff $'a=2,\n b' $'a=2\n,b\n' {1..20}
+	assert_output ''
+	run -2 hashring -n $'a,b\nc' key
+	assert_output "hashring: --nodes: a line break does not separate nodes; put a comma after 'b'"
+}
+
+@test "nodes in the style of carbon-c-relay get a warning that names it" {
+	for nodes in a:2003,b:2003 a:2003:x,b:2003 a:2003:x,b:2003:x '[::1]:2003,[::2]:2003' a:2003=1,b:2003=0; do
+		run -0 hashring -a fnv1a_ch -n "$nodes" key
+		assert_output --partial carbon-c-relay
+	done
+	run -0 hashring -a fnv1a_ch --diff a:1:x,b:1:y a:1:x,b:1:y,c:1 key
+	assert_output --partial "'c:1' has no instance"
+	for nodes in fnv1a_ch/a:2003,a:2103 carbon_ch/a:2003=x,b:2003=y; do
+		run -2 hashring -a "${nodes%/*}" -n "${nodes#*/}" key
+		assert_output --partial carbon-c-relay
+	done
+	printf '%s\n' 'cluster main' '  carbon_ch' '    a:2003' '    b:2003' ';' >relay.conf
+	run -3 hashring --like carbon_ch -f relay.conf key
+	assert_output --partial "carbon-c-relay's configuration"
+	for nodes in fnv1a_ch/{a:2004,'a:2004:1,b:2004:2,c:2004:2=0','[::1]:2004:x,[::2]:2004:y'} carbon_ch/a:2004,b:2004 ring/a:2003=1; do
+		run -0 hashring -a "${nodes%/*}" -n "${nodes#*/}" key
+		refute_output --partial hashring:
+	done
+}
+
+@test "carbon-c-relay's names get no advice to use another layout" {
+	for name in jump_fnv1a_ch jump_ch carbon-c-relay; do
+		run -2 hashring -a $name -n a key
+		assert_output --partial 'has no layout here'
+		refute_output --partial "use '"
+	done
+}
+
 @test "carbon refuses malformed destinations, weights and a repeated instance of a host" {
 	for nodes in a:1,a:2 a:1:x,a:2:x a:x a: :1 '[::1' '[::1]x' "a'b:1" a:1=2; do
 		run -2 hashring -a carbon_ch -n "$nodes" key

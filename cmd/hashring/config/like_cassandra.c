@@ -1,6 +1,7 @@
 /* like_cassandra: reads the nodes' tokens from the output of `nodetool ring`, or from suffixes of their names. */
 #include "cmd/hashring/config/like.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -101,23 +102,33 @@ static const char *rack_end(const struct wire_text *status)
 	return NULL;
 }
 
+/* RandomPartitioner prints numbers of up to 127 bits, ByteOrderedPartitioner hex, and OrderPreservingPartitioner any text. */
+static bool read_murmur3_token(const struct wire_text *word, int64_t *token)
+{
+	const char *p = word->p, *end = word->p + word->len;
+
+	return read_token(&p, end, token) && (p == end || !isalpha((unsigned char)*p));
+}
+
 /* Parses ADDRESS RACK STATUS STATE LOAD OWNS TOKEN; RACK is any words, LOAD one or two.  Returns 1 for other lines. */
 static int parse_line(struct like *like, struct nodes *nodes, const struct wire_text *w, size_t n,
 		      struct centre *centre, struct nodes_fault *f)
 {
 	const size_t load = n > 5 && word_among(&w[n - 3], "bytes KB MB GB TB KiB MiB GiB TiB") ? n - 4 : n - 3;
-	const char *rack, *end, *p = w[n - 1].p;
+	const char *rack, *end;
 	char zone[RING_NAME_BYTES_MAX];
 	uint32_t node;
 	int64_t token;
 
-	if (n < 5 || load < 3 || !word_among(&w[load - 1], "Normal Leaving Joining Moving ?") ||
-	    !read_token(&p, w[n - 1].p + w[n - 1].len, &token))
+	if (n < 5 || load < 3 || !word_among(&w[load - 1], "Normal Leaving Joining Moving ?"))
 		return 1;
 	rack = w[1].p;
 	end = rack_end(&w[load - 2]);
 	if (!end)
 		return 1;
+	if (!read_murmur3_token(&w[n - 1], &token))
+		return nodes_fail(f, "the token '%.*s' is not a signed 64-bit number, so the cluster has another partitioner, such as "
+				  "RandomPartitioner or ByteOrderedPartitioner; only Murmur3Partitioner is supported", WORD_ARG(w[n - 1]));
 	centre->seen = token;
 	if (word_is(&w[load - 1], "Joining"))
 		return 0;

@@ -118,6 +118,26 @@ static int strategy(const struct wire_text *w, size_t n)
 	return n == 1;
 }
 
+/* ScyllaDB's `tablets = {...}` enables tablets, unless the map has 'enabled': false.  A later one belongs to a table. */
+static bool has_tablets(const char *statement)
+{
+	struct wire_text w[LIKE_WORDS_MAX];
+	const char *at = statement;
+	size_t n;
+
+	do {
+		at = strcasestr(at, "tablets");
+		if (!at)
+			return false;
+		at += strlen("tablets");
+	} while (at[strspn(at, " \t\r\n")] != '=');
+	n = split_map(at, w);
+	for (size_t i = 0; i + 1 < n; i += 2)
+		if (word_equal_nocase(w[i], wire_text_of("enabled")))
+			return !word_equal_nocase(w[i + 1], wire_text_of("false"));
+	return strchr(at, '{') != NULL;
+}
+
 int like_replication(struct like *like, const struct nodes *nodes, const char *text, struct nodes_fault *f)
 {
 	static const struct wire_text factor = { "replication_factor", 18 };
@@ -125,6 +145,9 @@ int like_replication(struct like *like, const struct nodes *nodes, const char *t
 	size_t n = split_map(text, w);
 	const int simple = strategy(w, n);
 
+	if (has_tablets(text))
+		warn("--replication: the keyspace has tablets, which ScyllaDB does not place by the token ring, so these owners "
+		     "are not its replicas; use `nodetool getendpoints`");
 	make_regions(like, nodes);
 	if (simple < 0)
 		return nodes_fail(f, "the class in '%s' is not supported: use SimpleStrategy or NetworkTopologyStrategy", text);

@@ -1,6 +1,8 @@
 /* encoding: see encoding.h */
 #include "cmd/hashring/input/encoding.h"
 
+#include <string.h>
+
 #include "lib/base/mark.h"
 #include "cmd/hashring/input/flow.h"
 
@@ -25,6 +27,29 @@ static int hex_value(uint8_t c)
 	return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
+bool encoding_is_uuid(struct ring_key text)
+{
+	static const char form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+
+	if (text.len != strlen(form))
+		return false;
+	for (size_t i = 0; i < text.len; i++)
+		if (form[i] == '-' ? text.p[i] != '-' : hex_value(text.p[i]) < 0)
+			return false;
+	return true;
+}
+
+static const char *decode_uuid(struct ring_key text, struct buf *room)
+{
+	if (!encoding_is_uuid(text))
+		return "the key is not valid as a uuid: expected hex digits in groups of 8, 4, 4, 4 and 12, separated by hyphens";
+	for (size_t i = 0; i < text.len; i += 2) {
+		i += text.p[i] == '-';
+		room->at[room->len++] = (char)(hex_value(text.p[i]) * 16 + hex_value(text.p[i + 1]));
+	}
+	return NULL;
+}
+
 /* cqlsh prints binary values after 0x, and psql after \x. */
 static const char *decode_hex(struct ring_key text, struct buf *room)
 {
@@ -34,6 +59,8 @@ static const char *decode_hex(struct ring_key text, struct buf *room)
 	for (size_t i = prefixed ? 2 : 0; i < text.len; i++) {
 		const int value = hex_value(text.p[i]);
 
+		if (value < 0 && encoding_is_uuid(text))
+			return "the key is not valid hex, but a uuid; use --key-encoding uuid";
 		if (value < 0)
 			return "the key is not valid hex: it has a character other than 0-9, a-f and A-F";
 		if (i % 2)
@@ -86,6 +113,9 @@ static const char *decode_base64(struct ring_key text, struct buf *room)
 
 const char *encoding_decode(enum encoding encoding, struct buf *room, struct ring_key *key)
 {
+	static const char *(*const decode[])(struct ring_key, struct buf *) = {
+		[ENCODING_HEX] = decode_hex, [ENCODING_BASE64] = decode_base64, [ENCODING_UUID] = decode_uuid,
+	};
 	const size_t start = room->len;
 	const char *error;
 
@@ -95,7 +125,7 @@ const char *encoding_decode(enum encoding encoding, struct buf *room, struct rin
 		return "the encoded key ends with a carriage return; remove it with tr -d '\\r'";
 	if (mark_utf8(key->p, key->len))
 		return "the encoded key starts with a byte order mark; save the file without it";
-	error = encoding == ENCODING_HEX ? decode_hex(*key, room) : decode_base64(*key, room);
+	error = decode[encoding](*key, room);
 	*key = (struct ring_key){ (const uint8_t *)room->at + start, room->len - start };
 	return error;
 }

@@ -7,7 +7,10 @@
 /* Warns about ignored weights, misnumbered partitions and replicas of partitions.  Each warning is printed once. */
 void caveat_layout(const struct ring_algo *, const struct nodes *, uint32_t replicas);
 
-/* Warns once about an empty key if the program does not hash it.  The layout may be NULL.  Thread-safe. */
+/*
+ * Warns once about a key that the program does not hash as it is: an empty one, or a uuid.  The layout may be NULL.
+ * Thread-safe.
+ */
 void caveat_keys(const struct ring_algo *, const struct ring_key *, size_t n);
 
 #endif

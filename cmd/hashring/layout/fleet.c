@@ -11,6 +11,7 @@
 #include "lib/base/cli/opt.h"
 #include "cmd/hashring/nodes/census.h"
 #include "cmd/hashring/nodes/mistake.h"
+#include "cmd/hashring/nodes/relay.h"
 #include "cmd/hashring/layout/fleet_read.h"
 #include "cmd/hashring/config/envoy/like_envoy.h"
 #include "cmd/hashring/layout/warnings.h"
@@ -124,6 +125,7 @@ static int build(struct fleet *fl, const struct fleet_conf *conf, struct fleet_f
 	int rc;
 
 	warnings_check_layout(s, conf->like);
+	relay_check_instances(s->algo, &s->nodes);
 	envoy_check_table(&s->like, ring.table);
 	if (traits & RING_TOKENED && set_cassandra(fl, conf, f))
 		return -1;

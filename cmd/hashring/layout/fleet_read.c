@@ -15,6 +15,7 @@
 #include "lib/base/text.h"
 #include "cmd/hashring/input/flow_io.h"
 #include "cmd/hashring/nodes/mistake.h"
+#include "cmd/hashring/nodes/relay.h"
 #include "cmd/hashring/nodes/source.h"
 #include "cmd/hashring/layout/warnings.h"
 
@@ -90,7 +91,8 @@ int fleet_read_list(struct nodes *nodes, const char *given, const char *list, st
 {
 	struct nodes_fault fault = { 0 };
 
-	if (nodes_parse_list(nodes, opt_list_trim(list), &fault) || nodes_end(nodes, &fault))
+	relay_check_syntax(nodes->algo, wire_text_of(list));
+	if (nodes_parse_list(nodes, list, &fault) || nodes_end(nodes, &fault))
 		return fail_nodes(f, given, false, &fault);
 	warnings_check_names(nodes, given);
 	if (nodes->n == 1)
@@ -137,6 +139,7 @@ int fleet_read_file(struct state *s, const char *path, struct fleet_fault *f)
 	}
 	len = raw.len;
 	text = text_whole(raw.at, &len);
+	relay_check_syntax(s->nodes.algo, (struct wire_text){ text, len });
 	if (state_is(text, len)) {
 		s->nodes.live_max = 0;
 		rc = state_parse(s, text, len, &fault);

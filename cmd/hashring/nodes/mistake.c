@@ -311,6 +311,8 @@ const char *mistake_in_algorithm(const char *name)
 	static const char rendezvous[] = "rendezvous hashing is 'hrw' here; 'rendezvous-hash' is pymemcache's RendezvousHash";
 	static const char memcached[] = "the layout depends on the client and its settings; see the table of clients in hashring-layouts(7)";
 	static const char carbon[] = "use carbon's ROUTER_HASH_TYPE: 'carbon_ch' (its default) or 'fnv1a_ch'";
+	static const char relay[] = "carbon-c-relay's jump_fnv1a_ch has no layout here, and its other types differ from carbon's; "
+				    "see hashring-layouts(7)";
 	static const char circle[] = "consistent hashing on a ring is 'ring', the default";
 	static const struct pattern terms[] = {
 		{ "rendezvous", rendezvous }, { "rendezvous?hashing", rendezvous }, { "highest*", rendezvous },
@@ -318,6 +320,7 @@ const char *mistake_in_algorithm(const char *name)
 		{ "consistent*", circle }, { "karger", circle },
 		{ "memcache", memcached }, { "memcached", memcached }, { "pylibmc", memcached }, { "php*", memcached },
 		{ "mod", memcached }, { "modul[ao]", memcached }, { "python-memcache*", memcached },
+		{ "jump*fnv*", relay }, { "jump*ch", relay }, { "*c?relay*", relay },
 		{ "sarama?*", memcached }, { "carbon*", carbon }, { "graphite*", carbon },
 		{ "fnv*", "FNV-1a is 'fnv1a_ch' in Graphite, and 'sarama' in Go's Kafka client" },
 		{ "django*", memcached }, { "flask*", memcached }, { "rails*", memcached }, { "laravel*", memcached },

@@ -16,6 +16,8 @@
 #include "cmd/hashring/nodes/nodes_word.h"
 #include "cmd/hashring/nodes/server.h"
 
+#define LIST_SPACES " \t\r\n"    /* ignored around the items of a list */
+
 int nodes_fail(struct nodes_fault *f, const char *fmt, ...)
 {
 	va_list ap;
@@ -200,10 +202,16 @@ int nodes_parse_list(struct nodes *nodes, const char *text, struct nodes_fault *
 
 	f->line = 0;
 	for (;;) {
-		size_t len = strcspn(at, ","), name = len;
-		const char *equals = memrchr(at, '=', len);
+		const char *end, *equals;
+		size_t len, name;
 		uint64_t weight = 1;
 
+		at += strspn(at, LIST_SPACES);
+		end = strchrnul(at, ',');
+		for (len = (size_t)(end - at); len && strchr(LIST_SPACES, at[len - 1]); )
+			len--;
+		name = len;
+		equals = memrchr(at, '=', len);
 		if (equals) {
 			nodes->weighed = true;
 			name = (size_t)(equals - at);
@@ -211,12 +219,14 @@ int nodes_parse_list(struct nodes *nodes, const char *text, struct nodes_fault *
 		}
 		if (!len && *text)
 			return nodes_fail(f, "a name is empty; remove the extra comma");
+		if (memchr(at, '\n', len))
+			return nodes_fail(f, "a line break does not separate nodes; put a comma after '%.*s'", (int)strcspn(at, "\r\n"), at);
 		if (nodes_add(nodes, at, name, weight, NULL, 0, f))
 			return -1;
 		doubt_name(nodes, 0, (struct wire_text){ at, name }, mistake_in_list((struct wire_text){ at, name }));
-		if (!at[len])
+		if (!*end)
 			return 0;
-		at += len + 1;
+		at = end + 1;
 	}
 }
 

@@ -41,6 +41,14 @@ size_t server_weight(const struct ring_algo *algo, const char *name, size_t len,
 	return (size_t)(last - name);
 }
 
+struct wire_text server_instance(const char *name, size_t len)
+{
+	const char *end = name + len, *port = colon_after_host(name, end);
+	const char *colon = port ? memchr(port + 1, ':', (size_t)(end - port - 1)) : NULL;
+
+	return colon ? (struct wire_text){ colon + 1, (size_t)(end - colon - 1) } : (struct wire_text){ 0 };
+}
+
 static bool is_port(const char *p, const char *end)
 {
 	uint64_t port = server_number(p, (size_t)(end - p));
