@@ -55,7 +55,7 @@ void job_read_header(struct job *j)
 	if (!j->header_lines)
 		return;
 	if (j->column)
-		j->keys.field = header_find(&j->header, &j->keys, j->column);
+		header_select(&j->header, &j->keys, j->column);
 	buf_putc(&j->header, j->end_out);
 }
 

@@ -45,15 +45,24 @@ write_table() {
 }
 
 @test "a name is found behind a byte order mark, in quotes and before a carriage return" {
-	owner=$(hashring -n a,b,c,d,e,f,g 7 | cut -f 2)
-	printf '\xef\xbb\xbf"a,""b""\nc",,last\r\n7,7,7\r\n' >table
+	printf '\xef\xbb\xbf"a,""b""\nc",,last\r\n1,2,3\r\n' >table
 	for name in $'a,"b"\nc' '' last; do
-		hashring -n a,b,c,d,e,f,g --csv --header -k "$name" --only "$owner" <table >output
-		cmp output table
-	done
-	printf 'x\tid\0001\t7\0' >table
-	hashring -n a,b,c,d,e,f,g -0 --header -k id --only "$owner" <table >output
+		hashring -n a --csv --header -k "$name" --json <table | jq -j .key
+	done >keys
+	assert_equal "$(<keys)" 123
+	hashring -n a --csv --header -k last --only a <table >output
 	cmp output table
+	printf '%s\0' $'x\tid' $'1\t7' | hashring -n a -0 --header -k id | cmp - <(printf '%s\0' $'x\tid' $'1\t7\ta')
+	printf '%s\0' $'x\tid' $'1\t7' | hashring -n a -0 --header -k id --json | cmp - <(printf '%s\0' '{"key":"7","node":"a"}')
+}
+
+@test "a name gets a warning if the header is split into more fields than the first line" {
+	run -0 hashring -n a -d , --header -k id < <(printf '%s\n' '"name, full",id,city' Bob,7,Rome)
+	assert_line --partial 'stdin:2: the line has fewer fields than the header'
+	run -0 hashring -n a --blanks --header -k IMAGE < <(printf '%s\n' 'CONTAINER ID  IMAGE  NAME' 'abc  nginx  web')
+	assert_line --partial 'stdin:2: the line has fewer fields than the header'
+	run -0 --separate-stderr hashring -n a --blanks --header -k PID < <(printf '%s\n' 'PID CMD' '1 sh -c true')
+	assert_equal "$stderr" ''
 }
 
 @test "empty input, a header alone and a header without a line end" {
@@ -72,7 +81,7 @@ write_table() {
 	mkdir shards
 	echo kept >shards/a
 	run -2 hashring -n a --csv --header -k ID --split shards <<<'name, id'
-	assert_output "hashring: --field 'ID': the header has no such column, only 'name', ' id'"
+	assert_output "hashring: --field 'ID': the header, which is the first line, has no such column, only 'name', ' id'"
 	run -2 hashring -n a --csv --header -k id --split shards <<<'id,name,id'
 	assert_output --partial 'columns 1 and 3 of the header have that name'
 	assert_equal "$(<shards/a)" kept
@@ -120,6 +129,10 @@ write_table() {
 			assert_equal "$(wc -l <warnings) $(grep -c 'use --blanks' warnings)" '1 1'
 		done
 	done
+	run -0 hashring -n a -k 1 <punctuated
+	assert_line --regexp 'use --blanks; .* semicolons'
+	run -0 hashring -n a -k 1 <<<'1,Bob Smith'
+	assert_line --regexp 'use --csv .* use --blanks'
 	for lines in $'a b\tc' $'a title\nkey\tvalue' key; do
 		run -0 --separate-stderr hashring -n a -k 1 <<<"$lines"
 		assert_equal "$stderr" ''

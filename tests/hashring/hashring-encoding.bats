@@ -51,7 +51,7 @@ hash_of() {
 
 @test "a uuid is hashed as its 16 bytes" {
 	expected=$(hash_of --key-encoding hex --explain 00112233445566778899aabbccddeeff)
-	for uuid in 00112233-4455-6677-8899-{aabbccddeeff,AABBCCDDEEFF}; do
+	for uuid in 00112233-4455-6677-8899-{aabbccddeeff,AABBCCDDEEFF} ' 00112233-4455-6677-8899-aabbccddeeff  '; do
 		assert_equal "$(hash_of --key-encoding uuid --explain "$uuid")" "$expected"
 	done
 	for bad in 00112233{44556677,-4455-6677-,_4455_6677_}8899aabbccddeeff 00112233-4455-6677-8899-aabbccddeef{,g,f0}; do
@@ -69,6 +69,8 @@ hash_of() {
 		hashring -a cassandra "${options[@]}" <keys 2>warnings >/dev/null
 		assert_equal "$(grep -c 'use --key-encoding uuid' warnings)" 1
 	done
+	run -0 hashring -a cassandra -n a,b -d '|' -k 1 " $(tail -n 1 keys) | x"
+	assert_output --partial 'use --key-encoding uuid'
 	hashring -n a,b <keys 2>warnings >/dev/null
 	tail -n 5 keys | hashring -a cassandra -n a,b --key-encoding uuid 2>>warnings >/dev/null
 	assert_equal "$(<warnings)" ''

@@ -417,7 +417,7 @@ ring_txt() {
 }
 
 @test "cassandra: a ring of another partitioner is refused with that cause" {
-	for token in 85070591730234615865843651857942052864 6a6b ff00 'Token(bytes[00])'; do
+	for token in 85070591730234615865843651857942052864 6a6b ff00 0040 'Token(bytes[00])'; do
 		printf '%s\n' 'Datacenter: dc1' "$token" '10.0.0.1 r1 Up Normal 1 KiB 50% 0' "10.0.0.2 r1 Up Normal 1 KiB 50% $token" >ring.txt
 		run -3 hashring --like cassandra -f ring.txt key
 		assert_output --regexp '^hashring: ring.txt:4: the token .* only Murmur3Partitioner is supported$'
@@ -431,10 +431,13 @@ ring_txt() {
 		run -0 hashring --like cassandra -f ring.txt --replication "$statement AND $option;" 123
 		assert_line --partial 'the keyspace has tablets'
 	done
-	for option in 'durable_writes = true' "tablets = {'enabled': false}" "tablets = {'enabled':'FALSE'}; CREATE TABLE t WITH tablets = {}"; do
+	for option in 'durable_writes = true' "tablets = {'enabled': false}" $'tablets = {\r\n enabled:FALSE\r\n}' \
+		'durable_writes = true; CREATE TABLE t WITH tablets = {}'; do
 		run -0 hashring --like cassandra -f ring.txt --replication "$statement AND $option;" 123
 		refute_output --partial tablets
 	done
+	run -0 hashring --like cassandra -f ring.txt --replication "WITH tablets = {'enabled': false} AND replication = {'dc2': 1}" 123
+	assert_line '123	10.0.1.1'
 }
 
 @test "cassandra: a strategy that is neither is refused, and the whole statement is taken" {

@@ -65,6 +65,7 @@ is_silent() {
 	is_silent --diff old nwe.txt=1 key
 	warns "OLD 'odl' is not an existing file" --diff odl new.txt key
 	warns "OLD 'odl.txt' is not an existing file" --diff odl.txt a,b key
+	warns "NEW 'nodes.new' is not an existing file" --diff nodes.old nodes.new key
 	warns 'omit the @' --diff a,b @new.txt key
 	warns 'use <(COMMAND)' --diff a,b - key
 	is_silent --diff a,b <(cat old) key

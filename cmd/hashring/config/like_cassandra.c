@@ -107,6 +107,8 @@ static bool read_murmur3_token(const struct wire_text *word, int64_t *token)
 {
 	const char *p = word->p, *end = word->p + word->len;
 
+	if (word->len > 1 && *p == '0')
+		return false;
 	return read_token(&p, end, token) && (p == end || !isalpha((unsigned char)*p));
 }
 
@@ -124,7 +126,7 @@ static int parse_line(struct like *like, struct nodes *nodes, const struct wire_
 		return 1;
 	rack = w[1].p;
 	end = rack_end(&w[load - 2]);
-	if (!end)
+	if (!end || word_is(&w[n - 1], "-"))
 		return 1;
 	if (!read_murmur3_token(&w[n - 1], &token))
 		return nodes_fail(f, "the token '%.*s' is not a signed 64-bit number, so the cluster has another partitioner, such as "

@@ -87,7 +87,7 @@ static int count_copies(struct like *like, const struct nodes *nodes, const char
 /* Splits the text, or its part in braces, into alternating keys and values, which may be quoted. */
 static size_t split_map(const char *text, struct wire_text word[LIKE_WORDS_MAX])
 {
-	static const char between[] = " \t\n,:=";
+	static const char between[] = " \t\r\n,:=";
 	const char *brace = strchr(text, '{');
 	size_t n = 0;
 
@@ -97,7 +97,7 @@ static size_t split_map(const char *text, struct wire_text word[LIKE_WORDS_MAX])
 		const char quotes[] = { *text, '\0' };
 
 		text += quoted;
-		word[n] = (struct wire_text){ text, strcspn(text, quoted ? quotes : " \t\n,:=}") };
+		word[n] = (struct wire_text){ text, strcspn(text, quoted ? quotes : " \t\r\n,:=}") };
 		text += word[n].len;
 		text += quoted && *text;
 		n++;
@@ -118,31 +118,39 @@ static int strategy(const struct wire_text *w, size_t n)
 	return n == 1;
 }
 
-/* ScyllaDB's `tablets = {...}` enables tablets, unless the map has 'enabled': false.  A later one belongs to a table. */
-static bool has_tablets(const char *statement)
+/* Returns the map of `NAME = {...}` in the first statement, which is the keyspace's, or NULL. */
+static const char *find_map(const char *text, const char *name)
 {
-	struct wire_text w[LIKE_WORDS_MAX];
-	const char *at = statement;
-	size_t n;
+	const char *end = strchrnul(text, ';');
 
-	do {
-		at = strcasestr(at, "tablets");
-		if (!at)
-			return false;
-		at += strlen("tablets");
-	} while (at[strspn(at, " \t\r\n")] != '=');
-	n = split_map(at, w);
+	for (const char *at = text; (at = strcasestr(at, name)) && at < end; ) {
+		at += strlen(name);
+		at += strspn(at, " \t\r\n=");
+		if (*at == '{')
+			return at;
+	}
+	return NULL;
+}
+
+/* ScyllaDB's option enables tablets, unless its map has 'enabled': false. */
+static bool has_tablets(const char *text)
+{
+	const char *map = find_map(text, "tablets");
+	struct wire_text w[LIKE_WORDS_MAX];
+	const size_t n = map ? split_map(map, w) : 0;
+
 	for (size_t i = 0; i + 1 < n; i += 2)
 		if (word_equal_nocase(w[i], wire_text_of("enabled")))
 			return !word_equal_nocase(w[i + 1], wire_text_of("false"));
-	return strchr(at, '{') != NULL;
+	return map != NULL;
 }
 
 int like_replication(struct like *like, const struct nodes *nodes, const char *text, struct nodes_fault *f)
 {
 	static const struct wire_text factor = { "replication_factor", 18 };
 	struct wire_text w[LIKE_WORDS_MAX];
-	size_t n = split_map(text, w);
+	const char *map = find_map(text, "replication");
+	size_t n = split_map(map ? map : text, w);
 	const int simple = strategy(w, n);
 
 	if (has_tablets(text))

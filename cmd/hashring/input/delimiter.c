@@ -10,10 +10,16 @@ enum { UNIT_BYTES_MAX = 8 };    /* of a sign, currency or unit beside a number, 
 
 #define USE_BLANKS "the lines have no tab, so each is a single field; to split at blanks, use --blanks"
 
-/* A line of a log has blanks, and often another delimiter too. */
-#define SINGLE_FIELD(what, remedy) "the line is a single field, but contains " what "; " remedy, USE_BLANKS "; " remedy
+/* A log has other delimiters in its text, and a table has blanks.  The byte that comes first is the likelier delimiter. */
+enum blanks { NO_BLANKS, BLANKS_FIRST, BLANKS_LATER };
+#define CONTAINS(what) "the line is a single field, but contains " what "; "
+#define SINGLE_FIELD(what, remedy) {                                            \
+	[NO_BLANKS] = CONTAINS(what) remedy,                                    \
+	[BLANKS_FIRST] = USE_BLANKS "; " remedy,                                \
+	[BLANKS_LATER] = CONTAINS(what) remedy "; to split at blanks, use --blanks", \
+}
 
-static const struct { char delimiter; const char *single_field, *with_blanks, *inner_commas; } others[] = {
+static const struct { char delimiter; const char *single_field[3], *inner_commas; } others[] = {
 	{ '\t', SINGLE_FIELD("a tab", "to split at tabs, use -d '\\t'"),
 	  "lines are split at commas, but their fields seem to be separated by tabs; use -d '\\t'" },
 	{ ';', SINGLE_FIELD("a semicolon", "to split at semicolons, use -d ';'"),
@@ -149,6 +155,13 @@ static bool needs_blanks(const struct keys_conf *conf, const struct ring_key *re
 	return spaces;
 }
 
+static enum blanks order_of_blanks(struct ring_key line, char delimiter)
+{
+	const uint8_t *end = line.p + line.len;
+
+	return find_unquoted(line.p, end, ' ') < find_unquoted(line.p, end, delimiter) ? BLANKS_FIRST : BLANKS_LATER;
+}
+
 const char *delimiter_warning(const struct keys_conf *conf, const struct ring_key *record, size_t n)
 {
 	const size_t mark = mark_utf8(record->p, record->len);
@@ -160,7 +173,7 @@ const char *delimiter_warning(const struct keys_conf *conf, const struct ring_ke
 		const char other = others[i].delimiter;
 
 		if (single_field && !conf->optional && contains(conf, line, other))
-			return blanks ? others[i].with_blanks : others[i].single_field;
+			return others[i].single_field[blanks ? order_of_blanks(line, other) : NO_BLANKS];
 		if (conf->separator == ',' && other != ',' &&
 		    (is_table(record, n, line, other) || has_later_table(record, n, other)))
 			return others[i].inner_commas;

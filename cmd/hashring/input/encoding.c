@@ -27,10 +27,21 @@ static int hex_value(uint8_t c)
 	return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
+/* cqlsh pads the values of a table. */
+static struct ring_key without_padding(struct ring_key text)
+{
+	while (text.len && text.p[text.len - 1] == ' ')
+		text.len--;
+	while (text.len && *text.p == ' ')
+		text = (struct ring_key){ text.p + 1, text.len - 1 };
+	return text;
+}
+
 bool encoding_is_uuid(struct ring_key text)
 {
 	static const char form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
 
+	text = without_padding(text);
 	if (text.len != strlen(form))
 		return false;
 	for (size_t i = 0; i < text.len; i++)
@@ -41,6 +52,7 @@ bool encoding_is_uuid(struct ring_key text)
 
 static const char *decode_uuid(struct ring_key text, struct buf *room)
 {
+	text = without_padding(text);
 	if (!encoding_is_uuid(text))
 		return "the key is not valid as a uuid: expected hex digits in groups of 8, 4, 4, 4 and 12, separated by hyphens";
 	for (size_t i = 0; i < text.len; i += 2) {

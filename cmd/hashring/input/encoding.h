@@ -7,7 +7,7 @@
 
 enum encoding { ENCODING_NONE, ENCODING_HEX, ENCODING_BASE64, ENCODING_UUID };
 
-/* True for hex digits in groups of 8, 4, 4, 4 and 12, separated by hyphens. */
+/* True for hex digits in groups of 8, 4, 4, 4 and 12, separated by hyphens, with any spaces around them. */
 bool encoding_is_uuid(struct ring_key);
 
 /* Empties `room`, and makes it large enough to decode one key from each of the n texts.  Does nothing with ENCODING_NONE. */

@@ -106,7 +106,7 @@ static const char *splitting_advice(const struct keys_conf *conf, struct ring_ke
 	return advice || conf->csv || !memchr(text.p, '"', text.len) ? advice : "use --csv to parse quoted fields";
 }
 
-uint64_t header_find(const struct buf *header, const struct keys_conf *conf, const char *name)
+void header_select(const struct buf *header, struct keys_conf *conf, const char *name)
 {
 	const struct ring_key text = without_marks(header);
 	uint8_t *room = must_malloc(text.len + 1);
@@ -116,6 +116,7 @@ uint64_t header_find(const struct buf *header, const struct keys_conf *conf, con
 	size_t offset = 0;
 
 	for (uint64_t number = 1; next_column(conf, text, &offset, room, &column); number++) {
+		conf->columns = number;
 		list_column(&list, number, column);
 		if (column.len != strlen(name) || memcmp(column.p, name, column.len) != 0)
 			continue;
@@ -128,10 +129,10 @@ uint64_t header_find(const struct buf *header, const struct keys_conf *conf, con
 		const char *advice = splitting_advice(conf, text);
 
 		buf_putc(&list, '\0');
-		die(EXIT_USAGE, "--field '%s': the header has no such column%s%s%s", name, list.at, advice ? "; " : "",
-		    advice ? advice : "");
+		die(EXIT_USAGE, "--field '%s': the header, which is the first line, has no such column%s%s%s", name, list.at,
+		    advice ? "; " : "", advice ? advice : "");
 	}
+	conf->field = found;
 	buf_release(&list);
 	free(room);
-	return found;
 }

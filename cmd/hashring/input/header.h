@@ -10,7 +10,7 @@
  */
 uint64_t header_read(struct buf *header, const struct flow_input *);
 
-/* Returns the number of the field that has this name.  Exits with a message unless exactly one field has it. */
-uint64_t header_find(const struct buf *header, const struct keys_conf *, const char *name);
+/* Sets `field` to the column of this name, and `columns`.  Exits with a message unless exactly one column has the name. */
+void header_select(const struct buf *header, struct keys_conf *, const char *name);
 
 #endif

@@ -193,7 +193,11 @@ static bool has_inner_line(const struct keys_conf *conf, struct ring_key record)
 static void warn_of_splitting(const struct keys_conf *conf, struct flow_work *w, const struct ring_key *record, size_t n)
 {
 	const char *warning = conf->field ? delimiter_warning(conf, record, n) : NULL;
+	struct ring_key last;
 
+	if (!warning && conf->columns && !conf->csv && !keys_field(conf, record, conf->columns, &last))
+		warning = "the line has fewer fields than the header, so the column's name may select the wrong field; "
+			  "give -k the field's number, or use --csv if a name is quoted";
 	if (w->block.p && !conf->csv && has_inner_line(conf, record[0]))
 		warning = "a carriage return does not end a line; " FLOW_CR_ADVICE;
 	if (warning)
@@ -217,7 +221,13 @@ static size_t take_keys(const struct keys_conf *conf, struct keys *k, struct flo
 	}
 	if (conf->csv)
 		return take_csv(conf, k, w, record, n);
-	while (i < n && (keys_field(conf, &record[i], conf->field, &k->key[i]) || take_missing_field(conf, w, &k->key[i])))
+	if (conf->blanks) {
+		while (i < n && (find_word(&record[i], conf->field, &k->key[i]) || take_missing_field(conf, w, &k->key[i])))
+			i++;
+		return i;
+	}
+	while (i < n && (take_field(&record[i], conf->field, conf->separator, &k->key[i]) ||
+			 take_missing_field(conf, w, &k->key[i])))
 		i++;
 	warn_of_quotes(conf, k, w, record, i);
 	return i;

@@ -75,14 +75,14 @@ static void warn_of_empty_key(const char *layout)
 
 void caveat_keys(const struct ring_algo *algo, const struct ring_key *key, size_t n)
 {
-	static atomic_flag reported = ATOMIC_FLAG_INIT;
-	const unsigned traits = algo ? ring_algo_traits(algo) : 0;
+	static atomic_bool reported;
+	const unsigned traits = algo && !reported ? ring_algo_traits(algo) : 0;
 
 	for (size_t i = 0; i < n && traits & RING_TOKENED; i++)
-		if (encoding_is_uuid(key[i]) && !atomic_flag_test_and_set(&reported))
+		if (encoding_is_uuid(key[i]) && !atomic_exchange(&reported, true))
 			warn("a key looks like a uuid, but is hashed as text; for a column of type uuid or timeuuid, "
 			     "use --key-encoding uuid");
 	for (size_t i = 0; i < n && traits & RING_EMPTY_RANDOM; i++)
-		if (!key[i].len && !keys_none(&key[i]) && !atomic_flag_test_and_set(&reported))
+		if (!key[i].len && !keys_none(&key[i]) && !atomic_exchange(&reported, true))
 			warn_of_empty_key(ring_algo_name(algo));
 }

@@ -155,11 +155,17 @@ static bool is_number_range(const char *word)
 /* True for a file that exists, and for the usual names of a file or of standard input. */
 static bool is_file_name(const char *word)
 {
+	static const char *const usual[] = {
+		"-", "/dev/stdin", "*.txt", "*.list", "*.conf", "*.cfg", "*.csv", "*.json", "*.yaml", "*.yml", "*.state", "*.old", "*.new",
+	};
 	struct stat st;
 
 	if (!stat(word, &st) && (S_ISREG(st.st_mode) || S_ISFIFO(st.st_mode)))
 		return true;
-	return !strcmp(word, "-") || !strcmp(word, "/dev/stdin") || !fnmatch("*.txt", word, 0);
+	for (size_t i = 0; i < sizeof usual / sizeof *usual; i++)
+		if (!fnmatch(usual[i], word, 0))
+			return true;
+	return false;
 }
 
 void mistake_single_node(const char *option, const char *list)

@@ -196,6 +196,20 @@ static void doubt_name(struct nodes *nodes, size_t line, struct wire_text name, 
 		 (int)(name.len < 99 ? name.len : 99), name.p, advice);
 }
 
+/* A list that was copied from a configuration may continue on further lines, of which some are comments. */
+static const char *skip_to_item(const char *at)
+{
+	for (;;) {
+		const size_t spaces = strspn(at, LIST_SPACES);
+		const bool starts_line = memchr(at, '\n', spaces) != NULL;
+
+		at += spaces;
+		if (!starts_line || (*at != '#' && *at != ';'))
+			return at;
+		at = strchrnul(at, '\n');
+	}
+}
+
 int nodes_parse_list(struct nodes *nodes, const char *text, struct nodes_fault *f)
 {
 	const char *at = nodes_keep(nodes, text, strlen(text));
@@ -206,7 +220,7 @@ int nodes_parse_list(struct nodes *nodes, const char *text, struct nodes_fault *
 		size_t len, name;
 		uint64_t weight = 1;
 
-		at += strspn(at, LIST_SPACES);
+		at = skip_to_item(at);
 		end = strchrnul(at, ',');
 		for (len = (size_t)(end - at); len && strchr(LIST_SPACES, at[len - 1]); )
 			len--;

@@ -7,6 +7,7 @@
 
 #include "lib/base/err.h"
 #include "lib/core/ring/settings.h"
+#include "cmd/hashring/nodes/nodes_word.h"
 #include "cmd/hashring/nodes/server.h"
 
 #define DIFFERS "hashring has the layouts of Python's carbon, and carbon-c-relay's differ; see hashring-layouts(7)"
@@ -16,43 +17,61 @@ static bool is_layout(const struct ring_algo *algo, const char *name)
 	return algo && !strcmp(ring_algo_name(algo), name);
 }
 
-/* True for HOST:PORT=INSTANCE in a list or file.  The same text would be a weight here. */
-static bool has_instance_after_equals(struct wire_text text)
+/* True if a node of the line is HOST:PORT=INSTANCE, or HOST=INSTANCE with letters.  HOST:PORT:INSTANCE=WEIGHT is ours. */
+static bool has_instance_after_equals(struct wire_text line)
 {
-	for (size_t i = 0; i < text.len; i++) {
-		size_t start = i;
+	unsigned colons = 0;
 
-		if (text.p[i] != '=')
-			continue;
-		while (start && isdigit((unsigned char)text.p[start - 1]))
-			start--;
-		/* A port has more digits than the usual numeric instance, as in HOST:PORT:1=0. */
-		if (i - start >= 3 && start && text.p[start - 1] == ':')
+	for (size_t i = 0; i + 1 < line.len; i++) {
+		const unsigned char c = (unsigned char)line.p[i];
+
+		if (c == '=' && (colons == 1 || (!colons && isalpha((unsigned char)line.p[i + 1]))))
 			return true;
+		colons = c == ',' || c == ']' || isspace(c) ? 0 : colons + (c == ':');
 	}
 	return false;
 }
 
-/* True for `cluster NAME carbon_ch ... ;`. */
-static bool has_cluster_statement(struct wire_text text)
+/* True for `cluster NAME`.  A node named cluster is followed by its weight. */
+static bool starts_cluster_statement(struct wire_text line)
 {
-	return memmem(text.p, text.len, "cluster", strlen("cluster")) && memmem(text.p, text.len, "_ch", strlen("_ch")) &&
-	       memchr(text.p, ';', text.len) && !memmem(text.p, text.len, "DESTINATIONS", strlen("DESTINATIONS"));
+	const char *at = line.p, *end = line.p + line.len;
+	size_t len = word(&at, end);
+
+	if (!wire_text_is((struct wire_text){ at, len }, "cluster"))
+		return false;
+	at += len;
+	len = word(&at, end);
+	return len && server_number(at, len) == UINT64_MAX;
+}
+
+static struct wire_text text_before(struct wire_text text, char byte)
+{
+	const char *found = memchr(text.p, byte, text.len);
+
+	return found ? (struct wire_text){ text.p, (size_t)(found - text.p) } : text;
 }
 
 void relay_check_syntax(const struct ring_algo *algo, struct wire_text text)
 {
 	static bool reported;
 
-	if (reported || !text.len || !(is_layout(algo, "carbon_ch") || is_layout(algo, "fnv1a_ch")))
+	if (!is_layout(algo, "carbon_ch") && !is_layout(algo, "fnv1a_ch"))
 		return;
-	reported = true;
-	if (has_cluster_statement(text))
-		warn("the file looks like carbon-c-relay's configuration, which hashring does not read; " DIFFERS);
-	else if (has_instance_after_equals(text))
-		warn("HOST:PORT=INSTANCE is carbon-c-relay's syntax; here '=' starts a weight, so write HOST:PORT:INSTANCE; " DIFFERS);
-	else
-		reported = false;
+	for (size_t at = 0; !reported && at < text.len; ) {
+		struct wire_text line = text_before((struct wire_text){ text.p + at, text.len - at }, '\n');
+
+		at += line.len + 1;
+		line = text_before(line, '#');
+		reported = true;
+		if (starts_cluster_statement(line))
+			warn("the file looks like carbon-c-relay's configuration, which hashring does not read; " DIFFERS);
+		else if (has_instance_after_equals(line))
+			warn("HOST:PORT=INSTANCE is carbon-c-relay's syntax; here '=' starts a weight, so write HOST:PORT:INSTANCE; "
+			     DIFFERS);
+		else
+			reported = false;
+	}
 }
 
 /* Returns a node with weight whose instance is missing or repeated, or NULL. */
