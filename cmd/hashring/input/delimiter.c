@@ -12,11 +12,11 @@ enum { UNIT_BYTES_MAX = 8 };    /* of a sign, currency or unit beside a number, 
 
 /* A log has other delimiters in its text, and a table has blanks.  The byte that comes first is the likelier delimiter. */
 enum blanks { NO_BLANKS, BLANKS_FIRST, BLANKS_LATER };
-#define CONTAINS(what) "the line is a single field, but contains " what "; "
-#define SINGLE_FIELD(what, remedy) {                                            \
-	[NO_BLANKS] = CONTAINS(what) remedy,                                    \
-	[BLANKS_FIRST] = USE_BLANKS "; " remedy,                                \
-	[BLANKS_LATER] = CONTAINS(what) remedy "; to split at blanks, use --blanks", \
+#define CONTAINS(what, remedy) "the line is a single field, but contains " what "; " remedy
+#define SINGLE_FIELD(what, remedy) {                                                    \
+	[NO_BLANKS] = CONTAINS(what, remedy),                                           \
+	[BLANKS_FIRST] = USE_BLANKS "; " remedy,                                        \
+	[BLANKS_LATER] = CONTAINS(what, remedy) "; to split at blanks, use --blanks",   \
 }
 
 static const struct { char delimiter; const char *single_field[3], *inner_commas; } others[] = {
