@@ -61,8 +61,12 @@ write_table() {
 	assert_line --partial 'stdin:2: the line has fewer fields than the header'
 	run -0 hashring -n a --blanks --header -k IMAGE < <(printf '%s\n' 'CONTAINER ID  IMAGE  NAME' 'abc  nginx  web')
 	assert_line --partial 'stdin:2: the line has fewer fields than the header'
-	run -0 --separate-stderr hashring -n a --blanks --header -k PID < <(printf '%s\n' 'PID CMD' '1 sh -c true')
-	assert_equal "$stderr" ''
+	run -0 hashring -n a --blanks --header -k CMD < <(printf '%s\n' 'PID CMD' '1 sh -c true')
+	refute_output --partial hashring:
+	run -0 hashring -n a --blanks --header -k Disk < <(printf '%s\n' 'Disk Mounted on' 'sda /')
+	refute_output --partial hashring:
+	run -0 hashring -n a -d , --header -k name < <(printf '%s\n' id,name,note 1,Bob)
+	refute_output --partial hashring:
 }
 
 @test "empty input, a header alone and a header without a line end" {

@@ -428,7 +428,7 @@ ring_txt() {
 	ring_txt
 	statement="CREATE KEYSPACE tablets WITH replication = {'class': 'NetworkTopologyStrategy', 'dc2': '1'}"
 	for option in "tablets = {'enabled': true}" "TABLETS={'initial':8}" "tablets = { 'initial': 0, 'enabled': 'true' }"; do
-		run -0 hashring --like cassandra -f ring.txt --replication "$statement AND $option;" 123
+		run -0 hashring --like cassandra -f ring.txt --replication "DESCRIBE tablets; $statement AND $option;" 123
 		assert_line --partial 'the keyspace has tablets'
 	done
 	for option in 'durable_writes = true' "tablets = {'enabled': false}" $'tablets = {\r\n enabled:FALSE\r\n}' \

@@ -32,7 +32,7 @@ load ../lib/setup
 
 @test "a list may continue on indented lines, but a line break is not a comma" {
 	hashring -a carbon_ch -n a:2004:a,b:2004:b,c:2004:c {1..20} >expected
-	hashring -a carbon_ch -n $'\n  a:2004:a,\r\n# d:2004:d,\n  ; e\n\tb:2004:b\n  , c:2004:c\n' {1..20} | cmp - expected
+	hashring -a carbon_ch -n $'#z,\n  a:2004:a,\r\n# d:2004:d,\n  ; e\n\tb:2004:b\n  , c:2004:c\n# y' {1..20} | cmp - expected
 	run -0 hashring --diff $'a=2,\n b' $'a=2\n,b\n' {1..20}
 	assert_output ''
 	run -2 hashring -n $'a,b\nc' key
@@ -46,14 +46,14 @@ load ../lib/setup
 	done
 	run -0 hashring -a fnv1a_ch --diff a:1:x,b:1:y a:1:x,b:1:y,c:1 key
 	assert_output --partial "'c:1' has no instance"
-	for nodes in fnv1a_ch/a:2003,a:2103 carbon_ch/a:2003=x,b:2003=y 'carbon_ch/[::1]:2003=x' carbon_ch/a=x,b=y; do
+	for nodes in fnv1a_ch/a:2003,a:2103 carbon_ch/a:2003=x,b:2003=y 'carbon_ch/[::1]:2003=x' carbon_ch/a.example=x; do
 		run -2 hashring -a "${nodes%/*}" -n "${nodes#*/}" key
 		assert_output --partial carbon-c-relay
 	done
 	printf '%s\n' 'cluster main' '  carbon_ch' '    a:2003' '    b:2003' ';' >relay.conf
 	run -3 hashring --like carbon_ch -f relay.conf key
 	assert_output --partial "carbon-c-relay's configuration"
-	printf '%s\n' '# cluster main carbon_ch;' 'a:2004:a # was a:2003=a' 'cluster 1' >nodes
+	printf '%s\n' '# cluster main carbon_ch;' 'a:2004:a # was a:2003=a' 'cluster 1 dc=east' >nodes
 	run -0 hashring -a carbon_ch -f nodes key
 	refute_output --partial hashring:
 	for nodes in fnv1a_ch/{a:2004,'a:2004:100,b:2004:200,c:2004:200=0','[::1]:2004:x,[::2]:2004:y'} carbon_ch/a:2004,b:2004 ring/a:2003=1; do

@@ -129,8 +129,9 @@ static int parse_line(struct like *like, struct nodes *nodes, const struct wire_
 	if (!end || word_is(&w[n - 1], "-"))
 		return 1;
 	if (!read_murmur3_token(&w[n - 1], &token))
-		return nodes_fail(f, "the token '%.*s' is not a signed 64-bit number, so the cluster has another partitioner, such as "
-				  "RandomPartitioner or ByteOrderedPartitioner; only Murmur3Partitioner is supported", WORD_ARG(w[n - 1]));
+		return nodes_fail(f, "the token '%.*s' is not a signed 64-bit number without leading zeros, so the cluster has "
+				  "another partitioner, such as RandomPartitioner or ByteOrderedPartitioner; "
+				  "only Murmur3Partitioner is supported", WORD_ARG(w[n - 1]));
 	centre->seen = token;
 	if (word_is(&w[load - 1], "Joining"))
 		return 0;

@@ -118,10 +118,10 @@ static int strategy(const struct wire_text *w, size_t n)
 	return n == 1;
 }
 
-/* Returns the map of `NAME = {...}` in the first statement, which is the keyspace's, or NULL. */
+/* Returns the map of `NAME = {...}` in the first statement with a map, which is the keyspace's, or NULL. */
 static const char *find_map(const char *text, const char *name)
 {
-	const char *end = strchrnul(text, ';');
+	const char *end = strchrnul(strchrnul(text, '{'), ';');
 
 	for (const char *at = text; (at = strcasestr(at, name)) && at < end; ) {
 		at += strlen(name);

@@ -112,11 +112,11 @@ void header_select(const struct buf *header, struct keys_conf *conf, const char 
 	uint8_t *room = must_malloc(text.len + 1);
 	struct ring_key column;
 	struct buf list = { 0 };
-	uint64_t found = 0;
+	uint64_t found = 0, columns = 0;
 	size_t offset = 0;
 
 	for (uint64_t number = 1; next_column(conf, text, &offset, room, &column); number++) {
-		conf->columns = number;
+		columns = number;
 		list_column(&list, number, column);
 		if (column.len != strlen(name) || memcmp(column.p, name, column.len) != 0)
 			continue;
@@ -133,6 +133,8 @@ void header_select(const struct buf *header, struct keys_conf *conf, const char 
 		    advice ? "; " : "", advice ? advice : "");
 	}
 	conf->field = found;
+	if (found > 1 && !conf->csv && (conf->blanks || memchr(text.p, '"', text.len)))
+		conf->columns = columns;
 	buf_release(&list);
 	free(room);
 }

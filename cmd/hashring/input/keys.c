@@ -195,7 +195,7 @@ static void warn_of_splitting(const struct keys_conf *conf, struct flow_work *w,
 	const char *warning = conf->field ? delimiter_warning(conf, record, n) : NULL;
 	struct ring_key last;
 
-	if (!warning && conf->columns && !conf->csv && !keys_field(conf, record, conf->columns, &last))
+	if (!warning && conf->columns && !keys_field(conf, record, conf->columns, &last))
 		warning = "the line has fewer fields than the header, so the column's name may select the wrong field; "
 			  "give -k the field's number, or use --csv if a name is quoted";
 	if (w->block.p && !conf->csv && has_inner_line(conf, record[0]))

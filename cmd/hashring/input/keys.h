@@ -8,7 +8,7 @@
 
 struct keys_conf {
 	uint64_t field;                 /* from 1; 0: the whole record */
-	uint64_t columns;               /* of the header, if a name selected `field`; else 0 */
+	uint64_t columns;               /* of the header, if a name before `field` may have been split in two; else 0 */
 	char separator;                 /* of fields */
 	bool blanks;                    /* runs of blanks separate fields, as in awk; the separator is a space */
 	bool csv;                       /* fields may be quoted (csv.h) */

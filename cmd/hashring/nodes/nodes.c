@@ -196,23 +196,23 @@ static void doubt_name(struct nodes *nodes, size_t line, struct wire_text name, 
 		 (int)(name.len < 99 ? name.len : 99), name.p, advice);
 }
 
-/* A list that was copied from a configuration may continue on further lines, of which some are comments. */
-static const char *skip_to_item(const char *at)
+/* A list of several lines may be copied from a configuration.  Overwrites its comment lines with spaces. */
+static char *blank_comments(char *list)
 {
-	for (;;) {
-		const size_t spaces = strspn(at, LIST_SPACES);
-		const bool starts_line = memchr(at, '\n', spaces) != NULL;
-
-		at += spaces;
-		if (!starts_line || (*at != '#' && *at != ';'))
-			return at;
-		at = strchrnul(at, '\n');
+	if (!strchr(list, '\n'))
+		return list;
+	for (char *line = list, *end; *line; line = end) {
+		line += strspn(line, LIST_SPACES);
+		end = strchrnul(line, '\n');
+		if (*line == '#' || *line == ';')
+			memset(line, ' ', (size_t)(end - line));
 	}
+	return list;
 }
 
 int nodes_parse_list(struct nodes *nodes, const char *text, struct nodes_fault *f)
 {
-	const char *at = nodes_keep(nodes, text, strlen(text));
+	const char *at = blank_comments(nodes_keep(nodes, text, strlen(text)));
 
 	f->line = 0;
 	for (;;) {
@@ -220,7 +220,7 @@ int nodes_parse_list(struct nodes *nodes, const char *text, struct nodes_fault *
 		size_t len, name;
 		uint64_t weight = 1;
 
-		at = skip_to_item(at);
+		at += strspn(at, LIST_SPACES);
 		end = strchrnul(at, ',');
 		for (len = (size_t)(end - at); len && strchr(LIST_SPACES, at[len - 1]); )
 			len--;

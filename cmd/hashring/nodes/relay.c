@@ -17,17 +17,20 @@ static bool is_layout(const struct ring_algo *algo, const char *name)
 	return algo && !strcmp(ring_algo_name(algo), name);
 }
 
-/* True if a node of the line is HOST:PORT=INSTANCE, or HOST=INSTANCE with letters.  HOST:PORT:INSTANCE=WEIGHT is ours. */
+/* True if a word of the line is HOST:PORT=INSTANCE, or a dotted HOST=INSTANCE with letters.  Two colons precede our weights. */
 static bool has_instance_after_equals(struct wire_text line)
 {
-	unsigned colons = 0;
+	unsigned colons = 0, dots = 0;
 
 	for (size_t i = 0; i + 1 < line.len; i++) {
 		const unsigned char c = (unsigned char)line.p[i];
 
-		if (c == '=' && (colons == 1 || (!colons && isalpha((unsigned char)line.p[i + 1]))))
+		if (c == '=' && (colons == 1 || (!colons && dots && isalpha((unsigned char)line.p[i + 1]))))
 			return true;
-		colons = c == ',' || c == ']' || isspace(c) ? 0 : colons + (c == ':');
+		colons += c == ':';
+		dots += c == '.';
+		if (c == ',' || c == ']' || c == '"' || isspace(c))
+			colons = dots = 0;
 	}
 	return false;
 }
@@ -62,7 +65,7 @@ void relay_check_syntax(const struct ring_algo *algo, struct wire_text text)
 		struct wire_text line = text_before((struct wire_text){ text.p + at, text.len - at }, '\n');
 
 		at += line.len + 1;
-		line = text_before(line, '#');
+		line = text_before(text_before(line, '#'), ';');
 		reported = true;
 		if (starts_cluster_statement(line))
 			warn("the file looks like carbon-c-relay's configuration, which hashring does not read; " DIFFERS);
