@@ -18,6 +18,19 @@ static bool lock(int fd, short type, off_t from, off_t len)
 	return !fcntl(fd, F_OFD_SETLK, &(struct flock){ .l_type = type, .l_start = from, .l_len = len });
 }
 
+/* Returns the first free place, or PLACES.  The byte after the places is locked while another load joins. */
+static uint32_t lock_first_place(int fd)
+{
+	uint32_t place = 0;
+
+	if (!lock(fd, F_WRLCK, PLACES, 1))
+		return PLACES;
+	while (place < PLACES && !lock(fd, F_WRLCK, place, 1))
+		place++;
+	lock(fd, F_UNLCK, PLACES, 1);
+	return place;
+}
+
 /* A load locks the byte of its place.  A load that can lock all places is alone. */
 static uint32_t join(int fd, const char *path)
 {
@@ -25,9 +38,11 @@ static uint32_t join(int fd, const char *path)
 
 	if (!fstat(fd, &file) && S_ISCHR(file.st_mode))
 		return 0;               /* unrelated loads write to /dev/null or a terminal */
-	for (uint32_t tries = 0; !lock(fd, F_WRLCK, 0, PLACES) && errno == EAGAIN; tries++, usleep(1000)) {
-		if (lock(fd, F_WRLCK, tries % PLACES, 1))
-			return tries % PLACES;
+	for (uint32_t tries = 0; !lock(fd, F_WRLCK, 0, PLACES + 1) && errno == EAGAIN; tries++, usleep(1000)) {
+		const uint32_t place = lock_first_place(fd);
+
+		if (place < PLACES)
+			return place;
 		if (tries == JOIN_TRIES)
 			die(EXIT_SYSTEM, "cannot open '%s': it is locked, or %d loads share it", path, PLACES);
 	}

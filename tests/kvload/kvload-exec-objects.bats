@@ -138,6 +138,21 @@ passes() {
 	assert_equal "$(jq -sc 'map(select(.f == "expire").process) | unique' history)" "[1,1000001]"
 }
 
+@test "a run that waits while the first one empties the history still gets the next numbers" {
+	adapter 'echo "$FAULTLINE_CLIENT" >client'
+	cat >first.py <<-'.'
+		import fcntl, subprocess, sys, time
+		history = open("history", "w")
+		fcntl.lockf(history, fcntl.LOCK_EX)
+		second = subprocess.Popen(sys.argv[1:])
+		time.sleep(0.2)
+		fcntl.lockf(history, fcntl.LOCK_UN, 0, 1)
+		sys.exit(second.wait())
+	.
+	python3 first.py kvload --exec ./op --history history --mix write --ops 1 -o /dev/null
+	assert_equal "$(<client)" 1
+}
+
 @test "invalid output names the operation and the valid replies" {
 	while IFS='|' read -r mix reply message; do
 		adapter "echo $reply"
