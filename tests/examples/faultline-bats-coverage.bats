@@ -135,7 +135,7 @@ partition_suite() {
 	echo '{"at":"500ms","type":"kill","node":"n1","for":"100ms"}' >plan
 	suite stuck <<-'.'
 	@ test "stuck" {
-		cluster_simulate --load '--mix read,write --think 200ms' --shrink 0s 1 1 ./planted.py node "$BUG" -- --virtual --plan plan
+		cluster_simulate --load '--mix read,write --think 200ms' --shrink 0s 1 1 ./planted.py node "$BUG" -- --seed 1 --virtual --plan plan
 	}
 	.
 	suites FAULTLINE_STRICT=1 BUG=none stuck
@@ -165,7 +165,7 @@ partition_suite() {
 	suite late <<-'.'
 	@ test "late" {
 		SECONDS=2500
-		cluster_simulate --shrink 10s --load '--mix read,write --think 100ms' 1 2 ./planted.py node unconnected -- --virtual
+		cluster_simulate --shrink 10s --load '--mix read,write --think 100ms' 1 2 ./planted.py node unconnected -- --seed 1 --virtual
 	}
 	.
 	suites BATS_TEST_TIMEOUT=10000 late
@@ -177,7 +177,7 @@ partition_suite() {
 	local kept=faultline-failures/plain/1-plain
 	suite plain <<-'.'
 	@ test "plain" {
-		cluster_simulate --load "--mix read,write --think 100ms --output $PWD/load.json" 1 2 ./planted.py node unconnected -- --virtual
+		cluster_simulate --load "--mix read,write --think 100ms --output $PWD/load.json" 1 2 ./planted.py node unconnected -- --seed 1 --virtual
 	}
 	teardown() {
 		rm load.json
