@@ -68,11 +68,11 @@ static const char *decode_hex(struct ring_key text, struct buf *room)
 	const bool prefixed = text.len >= 2 && (text.p[0] == '0' || text.p[0] == '\\') && (text.p[1] | 0x20) == 'x';
 	int previous = 0;
 
+	if (encoding_is_uuid(text))
+		return "the key is not valid hex, but a uuid; use --key-encoding uuid";
 	for (size_t i = prefixed ? 2 : 0; i < text.len; i++) {
 		const int value = hex_value(text.p[i]);
 
-		if (value < 0 && encoding_is_uuid(text))
-			return "the key is not valid hex, but a uuid; use --key-encoding uuid";
 		if (value < 0)
 			return "the key is not valid hex: it has a character other than 0-9, a-f and A-F";
 		if (i % 2)

@@ -30,7 +30,7 @@ struct operation {
 	struct element_request request;
 };
 
-/* What a failure at a node means for its targets. */
+/* The node at which an operation failed, and the weight of that failure for its targets. */
 struct evidence {
 	unsigned weight;                /* see struct target */
 	const struct tally *node;

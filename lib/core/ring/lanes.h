@@ -28,7 +28,7 @@ struct hrw_draw {
 	uint32_t at;                    /* index into hrw.node; RING_NONE: none */
 };
 
-/* What the messages of siphash_series have in common.  If `bits` is at least 32, the number completes a word. */
+/* The prefix of siphash_series, hashed once for all numbers.  With 32 or more `bits`, a number fills the rest of the word. */
 struct sip_series {
 	uint64_t v[4];                  /* the state after the prefix's whole words */
 	uint64_t rest;                  /* the prefix's other bytes */
