@@ -61,6 +61,8 @@ write_table() {
 	assert_line --partial 'stdin:2: the line has fewer fields than the header'
 	run -0 hashring -n a --blanks --header -k IMAGE < <(printf '%s\n' 'CONTAINER ID  IMAGE  NAME' 'abc  nginx  web')
 	assert_line --partial 'stdin:2: the line has fewer fields than the header'
+	run -0 hashring -n a -d ' ' --header -k IMAGE < <(printf '%s\n' 'CONTAINER ID IMAGE NAME' 'abc nginx web')
+	assert_line --partial 'stdin:2: the line has fewer fields than the header'
 	run -0 hashring -n a --blanks --header -k CMD < <(printf '%s\n' 'PID CMD' '1 sh -c true')
 	refute_output --partial hashring:
 	run -0 hashring -n a --blanks --header -k Disk < <(printf '%s\n' 'Disk Mounted on' 'sda /')

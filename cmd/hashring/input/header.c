@@ -133,8 +133,8 @@ void header_select(const struct buf *header, struct keys_conf *conf, const char 
 		    advice ? "; " : "", advice ? advice : "");
 	}
 	conf->field = found;
-	/* Only blanks and unparsed quotes can split a name, and no name precedes the first. */
-	if (found > 1 && !conf->csv && (conf->blanks || memchr(text.p, '"', text.len)))
+	/* Only spaces and unparsed quotes can split a name, and no name precedes the first. */
+	if (found > 1 && !conf->csv && (conf->separator == ' ' || memchr(text.p, '"', text.len)))
 		conf->columns = columns;
 	buf_release(&list);
 	free(room);
