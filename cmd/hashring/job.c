@@ -195,6 +195,7 @@ struct route job_route(const struct job *j, struct fleet *fl)
 	struct keys_conf keys = j->keys;
 	uint32_t other = RING_NONE;
 	struct nodes_fault fault;
+	struct route route;
 
 	if (fl->state.like.set.slot && (j->replicas > 1 || j->bound))
 		die_usage("%s cannot be used with the output of `cluster nodes`: Redis Cluster stores each key on one master",
@@ -208,10 +209,13 @@ struct route job_route(const struct job *j, struct fleet *fl)
 	keys.optional = j->other;
 	keys.addresses = fl->state.like.addresses;
 	keys.tag = j->hash_tag;
-	return (struct route){
+	route = (struct route){
 		.ring = fl->ring, .nodes = &fl->state.nodes, .keys = keys, .replicas = fl->replicas ? fl->replicas : j->replicas,
 		.other = other, .placed = fl->replicas > 0, .slots = j->slots, .passes_full = fl->state.like.set.passes_full,
 	};
+	if (!j->explain && j->operands == (j->diff ? 2 : 0))
+		route_expect_stream(&route, STDIN_FILENO);
+	return route;
 }
 
 /* A report is made in memory: a pipe that does not block is then waited for, as by the records. */

@@ -7,7 +7,7 @@ load ../lib/setup
 
 # The whole ring of 3000 nodes needs 90 MB.
 in_60_mb() {
-	(ulimit -v 60000 && exec hashring "$@")
+	(ulimit -v 60000 && exec timeout 100 hashring "$@")
 }
 
 write_nodes() {
@@ -17,7 +17,11 @@ write_nodes() {
 @test "a few keys need little memory as operands and as input, with replicas and zones" {
 	write_nodes
 	seq 1000 | hashring -f nodes -r 3 | sed -n 1,20p >expected
-	seq 20 | in_60_mb -f nodes -r 3 | cmp - expected
+	seq 20 >keys
+	in_60_mb -f nodes -r 3 <keys | cmp - expected
+	exec {closed}< <(seq 20)
+	wait $!
+	in_60_mb -f nodes -r 3 <&"$closed" | cmp - expected
 	in_60_mb -f nodes -r 3 -j 2 {1..20} | cmp - expected
 	run -0 in_60_mb -f nodes --explain 1
 	assert_line "node       $(awk -F '[\t,]' 'NR == 1 { print $2, "(weight 1, zone rack" substr($2, 6) % 7 ")" }' expected)"
@@ -26,7 +30,7 @@ write_nodes() {
 	assert_output "$(hashring -f nodes key)	$(hashring -f fewer key | cut -f 2)"
 }
 
-@test "keys that arrive one at a time get the same owners before and after the ring is built" {
+@test "keys that arrive one at a time get the same owners as many at once" {
 	seq 100 | hashring -n a,b,c,d,e -r 2 >expected
 	mkfifo keys owners
 	hashring -n a,b,c,d,e -r 2 <keys >owners 3>&- &
@@ -41,6 +45,19 @@ write_nodes() {
 	cat <&"$from" >>actual
 	wait $!
 	cmp actual expected
+}
+
+# The ring cannot be built in this memory, so the error shows when hashring builds it.
+@test "the ring is built before the first reply if the input stays open" {
+	write_nodes
+	mkfifo keys
+	exec {open}<>keys
+	echo key >&"$open"
+	for mode in '-f nodes' '--diff nodes a,b'; do
+		read -ra options <<<"$mode"
+		run -4 in_60_mb "${options[@]}" <keys
+		assert_output 'hashring: cannot allocate the ring of 3000 nodes'
+	done
 }
 
 @test "many keys without memory for the ring are an error, and --split then leaves its files alone" {

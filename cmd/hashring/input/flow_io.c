@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
 
 #include "lib/base/err.h"
 #include "lib/base/visible.h"
@@ -31,6 +33,21 @@ ssize_t flow_read(int fd, void *p, size_t len)
 		n = read(fd, p, len);
 	} while (n < 0 && wait_for(fd, POLLIN));
 	return n;
+}
+
+bool flow_ends_soon(int fd, uint64_t wait_ms)
+{
+	enum { FEW_BYTES_MAX = 16 << 10 };
+	struct pollfd p = { .fd = fd, .events = POLLRDHUP };
+	struct stat st;
+	int pending = 0;
+
+	if (!fstat(fd, &st) && S_ISREG(st.st_mode))
+		return true;
+	for (uint64_t waited_ms = 0; poll(&p, 1, waited_ms < wait_ms) <= 0; waited_ms++)
+		if (waited_ms >= wait_ms || ioctl(fd, FIONREAD, &pending) || pending > FEW_BYTES_MAX)
+			return false;
+	return true;
 }
 
 void flow_write(int fd, const char *name, const char *p, size_t len)

@@ -2,6 +2,8 @@
 #ifndef HASHRING_FLOW_IO_H
 #define HASHRING_FLOW_IO_H
 
+#include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 /* read(2) that waits, whatever the descriptor's flags and signals.  -1 and errno on an error. */
@@ -16,5 +18,8 @@ void flow_print(const char *p, size_t len);
 
 /* Writes all to a descriptor, or ends the process: `cannot write 'NAME': WHY`, status 4. */
 void flow_write(int fd, const char *name, const char *p, size_t len);
+
+/* True for a file, and for a pipe or socket whose writer closes it within that time.  Stops waiting if much input is pending. */
+bool flow_ends_soon(int fd, uint64_t wait_ms);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "lib/core/ring/settings.h"
+#include "cmd/hashring/input/flow_io.h"
 #include "cmd/hashring/layout/caveat.h"
 
 void bound_init(struct bound *b, const struct nodes *nodes, uint64_t millionths, uint64_t total)
@@ -80,10 +81,25 @@ static bool take_place(struct bound *b, const uint32_t *owner, uint32_t n)
 	return n > 0;
 }
 
+static void check_allocated(const struct route *r, int rc)
+{
+	if (rc != RING_OK)
+		die(EXIT_SYSTEM, "cannot allocate the ring of %u nodes", r->nodes->n);
+}
+
 void route_prepare(const struct route *r, const uint64_t *hash, size_t n)
 {
-	if (ring_prepare(r->ring, hash, n) != RING_OK)
-		die(EXIT_SYSTEM, "cannot allocate the ring of %u nodes", r->nodes->n);
+	check_allocated(r, ring_prepare(r->ring, hash, n));
+}
+
+/* The wait is about a fifth of the time that the building takes. */
+void route_expect_stream(const struct route *r, int fd)
+{
+	enum { POINTS_PER_MS_OF_WAITING = 100000 };
+	const uint64_t points = ring_points_deferred(r->ring);
+
+	if (points && !flow_ends_soon(fd, points / POINTS_PER_MS_OF_WAITING))
+		check_allocated(r, ring_complete(r->ring));
 }
 
 size_t route_hashes(const struct route *r, struct route_work *w, struct flow_work *flow, size_t n)

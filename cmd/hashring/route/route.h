@@ -69,7 +69,10 @@ size_t route_batch(const struct route *, struct route_work *, struct flow_work *
 void route_hash(const struct route *, const struct ring_key *key, size_t n, uint64_t *hash);
 size_t route_hashes(const struct route *, struct route_work *, struct flow_work *, size_t n);
 
-/* Calls ring_prepare, as route_hashes does.  Exits if memory is short. */
+/* A lazy ring needs this before a lookup that bypasses route_hashes.  Exits if memory is short. */
 void route_prepare(const struct route *, const uint64_t *hash, size_t n);
+
+/* Builds a lazy ring now if the input stays open.  A coprocess expects every reply after the first without delay. */
+void route_expect_stream(const struct route *, int fd);
 
 #endif

@@ -22,9 +22,6 @@ enum {
 	SCAN_SAVING_MIN = 8,            /* a scan keeps at most one point in so many */
 };
 
-/* Rough costs, in comparisons of every point with one hash.  Scans stop before they cost more than the whole ring. */
-enum { COST_OF_POINTS = 5, COST_OF_RING = 50 };
-
 static uint32_t points_a_weight(const struct ring *r)
 {
 	return r->conf.points ? r->conf.points : RING_POINTS_DEFAULT;
@@ -108,24 +105,31 @@ static int build_by_scan(struct ring *r, const uint64_t *hash, size_t hashes)
 
 static bool is_scan_cheaper(const struct ring *r, size_t hashes)
 {
-	if (hashes > SCAN_HASHES_MAX || r->lazy.cost > COST_OF_RING)
-		return false;
-	return hashes * r->live * SCAN_SAVING_MIN <= r->weight * points_a_weight(r);
+	return hashes <= SCAN_HASHES_MAX && hashes * r->live * SCAN_SAVING_MIN <= r->weight * points_a_weight(r);
+}
+
+uint64_t ring_points_deferred(const struct ring *r)
+{
+	return r->lazy.partial ? r->weight * points_a_weight(r) : 0;
+}
+
+int ring_complete(struct ring *r)
+{
+	int rc;
+
+	if (!r->lazy.partial)
+		return RING_OK;
+	points_release(&r->points);
+	rc = build_whole(r);
+	r->lazy.partial = rc != RING_OK;
+	return rc;
 }
 
 int ring_prepare(struct ring *r, const uint64_t *hash, size_t n)
 {
-	int rc;
-
 	if (!r->lazy.partial || !n)
 		return RING_OK;
-	points_release(&r->points);
-	r->lazy.cost += COST_OF_POINTS + n;
-	if (is_scan_cheaper(r, n))
-		return build_by_scan(r, hash, n);
-	rc = build_whole(r);
-	r->lazy.partial = rc != RING_OK;
-	return rc;
+	return !r->points.n && is_scan_cheaper(r, n) ? build_by_scan(r, hash, n) : ring_complete(r);
 }
 
 static int circle_build(struct ring *r)

@@ -50,12 +50,17 @@ struct ring_settings {
 };
 
 /*
- * Computes the points that a lazy ring needs for these hashes: few of them for few hashes, and else all.  Does nothing to
- * another ring.  A lazy ring serves one thread, and only ring_owner, ring_pick and ring_explain for the hashes of the last call.
- * Returns RING_OK or RING_ENOMEM.
+ * Computes the points that a lazy ring needs for these hashes: few of them for a first call with few hashes, and else all.
+ * Does nothing to another ring.  A lazy ring serves one thread, and only ring_owner, ring_pick and ring_explain for the hashes of
+ * the last call.  ring_complete computes all points.  Both return RING_OK or RING_ENOMEM.
  */
 __attribute__((warn_unused_result))
 int ring_prepare(struct ring *, const uint64_t *hash, size_t n);
+__attribute__((warn_unused_result))
+int ring_complete(struct ring *);
+
+/* Returns the number of points that ring_complete would compute. */
+uint64_t ring_points_deferred(const struct ring *);
 
 /* Returns true if the ring has the slot table of a running Redis Cluster. */
 bool ring_has_slot_table(const struct ring *);
