@@ -19,6 +19,9 @@ write_nodes() {
 	seq 1000 | hashring -f nodes -r 3 | sed -n 1,20p >expected
 	seq 20 >keys
 	in_60_mb -f nodes -r 3 <keys | cmp - expected
+	head -c -1 keys >unterminated
+	in_60_mb -f nodes -r 3 <unterminated | cmp - expected
+	in_60_mb -f nodes </dev/null
 	exec {closed}< <(seq 20)
 	wait $!
 	in_60_mb -f nodes -r 3 <&"$closed" | cmp - expected

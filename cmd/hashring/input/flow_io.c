@@ -42,8 +42,8 @@ bool flow_ends_soon(int fd, uint64_t wait_ms)
 	struct stat st;
 	int pending = 0;
 
-	if (!fstat(fd, &st) && S_ISREG(st.st_mode))
-		return true;
+	if (fstat(fd, &st) || !(S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)))
+		return !isatty(fd);
 	for (uint64_t waited_ms = 0; poll(&p, 1, waited_ms < wait_ms) <= 0; waited_ms++)
 		if (waited_ms >= wait_ms || ioctl(fd, FIONREAD, &pending) || pending > FEW_BYTES_MAX)
 			return false;

@@ -92,13 +92,13 @@ void route_prepare(const struct route *r, const uint64_t *hash, size_t n)
 	check_allocated(r, ring_prepare(r->ring, hash, n));
 }
 
-/* The wait is about a fifth of the time that the building takes. */
+/* The wait delays a coprocess's first reply, so it is at most a fifth of the time that the building takes. */
 void route_expect_stream(const struct route *r, int fd)
 {
-	enum { POINTS_PER_MS_OF_WAITING = 100000 };
-	const uint64_t points = ring_points_deferred(r->ring);
+	enum { POINTS_PER_MS_OF_WAITING = 100000, WAIT_MS_MAX = 50 };
+	const uint64_t points = ring_points_deferred(r->ring), wait_ms = points / POINTS_PER_MS_OF_WAITING;
 
-	if (points && !flow_ends_soon(fd, points / POINTS_PER_MS_OF_WAITING))
+	if (points && !flow_ends_soon(fd, wait_ms < WAIT_MS_MAX ? wait_ms : WAIT_MS_MAX))
 		check_allocated(r, ring_complete(r->ring));
 }
 

@@ -102,7 +102,8 @@ static inline bool among(const uint32_t *list, uint32_t n, uint32_t node)
 
 /* circle.c: the state of a lazy ring */
 struct circle_lazy {
-	bool partial;                   /* the ring has only the points of a scan, if any */
+	bool partial;                   /* the ring has only the points of the last scan, if any */
+	unsigned scans;
 	const uint64_t *nearest;        /* during a scan: `hashes` points per node with weight */
 	size_t hashes;
 };

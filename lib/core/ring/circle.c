@@ -18,6 +18,7 @@
 
 enum {
 	BATCH = 256,
+	SCANS_MAX = 2,                  /* a last line without a newline arrives on its own */
 	SCAN_HASHES_MAX = 32,
 	SCAN_SAVING_MIN = 8,            /* a scan keeps at most one point in so many */
 };
@@ -96,6 +97,7 @@ static int build_by_scan(struct ring *r, const uint64_t *hash, size_t hashes)
 	for (uint32_t i = 0, live = 0; i < r->n; i++)
 		if (r->nodes[i].weight)
 			scan_node(r, &r->nodes[i], hash, hashes, nearest + hashes * live++);
+	points_release(&r->points);
 	r->lazy.nearest = nearest;
 	r->lazy.hashes = hashes;
 	rc = points_build(&r->points, r, scanned_points, r->live * hashes, NULL);
@@ -129,7 +131,7 @@ int ring_prepare(struct ring *r, const uint64_t *hash, size_t n)
 {
 	if (!r->lazy.partial || !n)
 		return RING_OK;
-	return !r->points.n && is_scan_cheaper(r, n) ? build_by_scan(r, hash, n) : ring_complete(r);
+	return r->lazy.scans++ < SCANS_MAX && is_scan_cheaper(r, n) ? build_by_scan(r, hash, n) : ring_complete(r);
 }
 
 static int circle_build(struct ring *r)

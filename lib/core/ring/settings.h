@@ -50,7 +50,7 @@ struct ring_settings {
 };
 
 /*
- * Computes the points that a lazy ring needs for these hashes: few of them for a first call with few hashes, and else all.
+ * Computes the points that a lazy ring needs for these hashes: few of them for two calls with few hashes, and else all.
  * Does nothing to another ring.  A lazy ring serves one thread, and only ring_owner, ring_pick and ring_explain for the hashes of
  * the last call.  ring_complete computes all points.  Both return RING_OK or RING_ENOMEM.
  */

@@ -90,6 +90,7 @@ static void a_lazy_ring_agrees_before_and_after_it_becomes_whole(void **state)
 			scans += ring_points(lazy) < ring_points(whole);
 			if (!call) {
 				compare_call(whole, lazy);
+				compare_call(whole, lazy);
 				assert_int_equal(ring_points(lazy), ring_points(whole));
 			}
 			ring_free(lazy);
