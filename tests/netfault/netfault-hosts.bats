@@ -40,6 +40,14 @@ messages() {
 	run -0 timeout 300 netfault --hosts -n 1 --client c1=true --seeds 1-2 -- sleep 9 0<>open
 }
 
+@test "hosts start and restart at different instants within 1 ms, in the order of the command line" {
+	plan '1s crash "node":"*","for":"1s"'
+	run -0 hosts -n 3 --plan plan --client 'c1=date +client=%s%N >&2; sleep 3' -- sh -c 'date +node=%s%N >&2; exec sleep 9'
+	assert_equal "$(grep -oE 'node=170000000[02]000[0-9]{6}$' <<<"$output" | sort -u | wc -l)" 6
+	run -0 hosts -n 3 --client 'c1=date +%N:client >&2' -- sh -c 'date "+%N:$(uname -n)" >&2; exec sleep 9'
+	assert_equal "$(grep -oE '[0-9]{9}:.*' <<<"$output" | sort | cut -d: -f2 | xargs)" 'n1 n2 n3 client'
+}
+
 @test "options for JSON nodes or real time are refused with --hosts" {
 	for option in '--drain 1s' '--requests 1' '--fault-chain 2' --maelstrom '--service lin-kv' \
 		'--workload echo' '--listen unix:x' '--peer p=unix:x' '--tcp 0=unix:x' --supervise; do

@@ -78,6 +78,18 @@ void party_schedule(struct party *p)
 
 /* --- Starts and exits --- */
 
+/* Many servers seed their timeouts from the clock.  The hosts keep their order, which a script may rely on. */
+static uint64_t start_delay_ns(const struct party *p)
+{
+	enum { SPREAD_NS = 200000 };
+	const uint64_t slot_ns = SPREAD_NS / p->all->count;
+	const struct fault_stream s = fault_stream(p->all->cluster->network.seed, "start", p->end.name, strlen(p->end.name), "", 0);
+
+	if (!p->all->run->options->virtual_time.hosts)
+		return 0;
+	return p->process->index * slot_ns + fault_below(s, p->process->starts, slot_ns);
+}
+
 bool party_start(struct party *p)
 {
 	struct parties *all = p->all;
@@ -88,7 +100,7 @@ bool party_start(struct party *p)
 		run_stop(all->run, exit_report_start_error(p->process->member, why));
 		return false;
 	}
-	p->process->time.busy_ns = all->run->now_ns;
+	p->process->time.busy_ns = all->run->now_ns + start_delay_ns(p);
 	/* Clients and hosts get no init, so they start with a wake-up. */
 	p->process->time.wake_shown_ns = p->end.role == ROUTER_CLIENT || all->run->options->virtual_time.hosts ? 0 : FAULT_NEVER;
 	p->process->killed = false;
