@@ -95,8 +95,8 @@ static const struct opt options[] = {
 	  .heading = "Scheduled and random faults" },
 	{ OPT_CHECK_PLAN, "check-plan", "FILE", .help = "check a plan and exit", OPT_FILE },
 	{ OPT_NEMESIS, "nemesis", "LIST", .help = "inject random faults: partition, isolate, one-way, crash, "
-	  "crash-all, kill, pause, skew, loss, slow, links, disk, damage or all", OPT_CHOICE,
-	  " partition isolate one-way crash crash-all kill pause skew loss slow links disk damage all" },
+	  "crash-all, kill, pause, skew, loss, slow, links, disk, damage, stall or all", OPT_CHOICE,
+	  " partition isolate one-way crash crash-all kill pause skew loss slow links disk damage stall all" },
 	{ OPT_EVERY, "every", "T", .help = "start a random fault every T on average (default 10s)" },
 	{ OPT_CHAIN, "fault-chain", "N", .help = "time the random faults by the traffic, in chains of N" },
 	{ OPT_HEAL_AFTER, "heal-after", "T", .help = "end faults without a duration after T (default: never)" },

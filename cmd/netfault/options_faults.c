@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define NEEDS_SIMTIME "stall needs --hosts or --virtual"
+
 enum { PLAN_ERRORS_MAX = 10 };
 
 void net_setup_fault(struct net_setup *s, const struct opt_state *o, const char *name)
@@ -138,8 +140,12 @@ static void check_nemesis(struct net_setup *s)
 		die_usage("--nemesis disk needs --hosts");
 	if (*nemesis & FAULT_NEMESIS_DAMAGE && !s->options.virtual_time.hosts)
 		die_usage("--nemesis damage needs --hosts");
+	if (*nemesis & FAULT_NEMESIS_STALL && !s->options.virtual_time.simtime)
+		die_usage("--nemesis " NEEDS_SIMTIME);
+	if (*nemesis == FAULT_NEMESIS_STALL && s->options.faults.chain)
+		die_usage("--fault-chain needs another fault than stall in --nemesis");
 	if (network)
-		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL | FAULT_NEMESIS_DISK | FAULT_NEMESIS_DAMAGE;
+		can = FAULT_NEMESIS_ALL | FAULT_NEMESIS_LINKS | FAULT_NEMESIS_KILL | FAULT_NEMESIS_DISK | FAULT_NEMESIS_DAMAGE | FAULT_NEMESIS_STALL;
 	if (!s->options.lockstep)
 		can &= ~(unsigned)FAULT_NEMESIS_SKEW;
 	if (all)
@@ -164,6 +170,8 @@ static void check_kinds(const struct net_setup *s)
 
 		if (kind == FAULT_ORDER_SKEW && !s->options.lockstep)
 			net_wrong_order(&s->place[i], "clock skew needs --lockstep");
+		if (kind == FAULT_ORDER_STALL && !s->options.virtual_time.simtime)
+			net_wrong_order(&s->place[i], NEEDS_SIMTIME);
 		if (s->options.topology.is_hub && fault_is_of_node(kind))
 			net_wrong_order(&s->place[i], NET_NEEDS_PROCESS);
 		if (!network && fault_is_of_node(kind))
@@ -211,6 +219,8 @@ static void read_replay(struct net_options *o)
 		die(EXIT_DATA, "%s: %s", o->faults.replay, why);
 	if (trace_replay_has_ready(o->faults.replayed) && !o->virtual_time.ready)
 		die_usage("'%s' was recorded with --ready: give the same --ready", o->faults.replay);
+	if (net_has_stalls(o) && !o->virtual_time.simtime)
+		die_usage("'%s' was recorded with stalls: give the same --hosts or --virtual", o->faults.replay);
 	/* A run that never got ready has neither that event nor faults. */
 	(void)trace_replay_orders(o->faults.replayed, &faults);
 	if (!trace_replay_has_ready(o->faults.replayed) && o->virtual_time.ready && faults)

@@ -37,14 +37,16 @@ void control_open(void)
 {
 	const char *from = getenv(VIRTUAL_ENV);
 	unsigned long long seed, poll_ns, start_ns;
+	int stalls = 0;
 
 	open_call_reports();
 	if (!from)
 		return;
-	if (sscanf(from, "%d:%llu:%llu:%llu", &channel, &seed, &poll_ns, &start_ns) != 4)
+	if (sscanf(from, "%d:%llu:%llu:%llu:%d", &channel, &seed, &poll_ns, &start_ns, &stalls) < 4)
 		die(EXIT_USAGE, "%s '%s' is not netfault's", VIRTUAL_ENV, from);
 	fcntl(channel, F_SETFD, FD_CLOEXEC);
 	sim.netfault = channel >= 0;
+	sim.stalls = stalls;
 	rng_set_seed(seed);
 	sim.poll_ns = poll_ns;
 	sim.stretch_max_ns = poll_ns == VIRTUAL_LOOK_NS ? VIRTUAL_POLL_NS_MAX : poll_ns;
@@ -122,6 +124,7 @@ static bool receive(void)
 	if (go.bytes || turn.wrote_stdout)
 		stretch_undo();
 	turn.wrote_stdout = false;
+	turn.may_stall = go.may_stall;
 	turn.hold = go.hold;
 	turn.fatal = go.fatal;
 	turn.until_ns = go.until_ns;

@@ -33,7 +33,9 @@ static void handle_stop(struct thread *t, int status)
 	case PTRACE_EVENT_STOP:
 		break;
 	default:
-		if (signal != SYSCALL_STOP && !tsc_emulate(t, signal))
+		if (signal == SYSCALL_STOP)
+			t->after_syscall = true;
+		else if (!tsc_emulate(t, signal))
 			signal_deliver(t, signal);
 	}
 }
@@ -108,6 +110,7 @@ const struct scheduler_hooks simtime_scheduler_hooks = {
 	.end_turn = control_end_turn,
 	.report_call = control_report_call,
 	.retry_call = syscall_retry,
+	.start_call = syscall_start,
 	.finish_flush = syscall_finish_flush,
 	.finish_poll = finish_poll,
 	.child_ready = child_ready,

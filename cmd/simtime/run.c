@@ -10,6 +10,7 @@
 #include "cmd/simtime/kit/unrepeatable.h"
 #include "cmd/simtime/process/process.h"
 #include "cmd/simtime/realtime.h"
+#include "cmd/simtime/stalls.h"
 #include "cmd/simtime/start.h"
 #include "cmd/simtime/syscalls.h"
 #include "cmd/simtime/time/time.h"
@@ -99,7 +100,7 @@ static void grant_fast_path(const struct thread *t)
 		.limit_ns = clock_read_limit(t, due_ns),
 		.clock_base_ns = clock_bases(),
 		/* If other threads are runnable, they must get a turn soon, so no call may skip its stop. */
-		.fast_calls = due_ns != sched.now_ns,
+		.fast_calls = due_ns != sched.now_ns && !sim.stalls,
 	};
 
 	if (grant.fast_calls)
@@ -125,9 +126,14 @@ static void run_thread(struct thread *t)
 
 	assert(!t->process->exited);
 	t->known_ready = false;
+	if (t->stall_id && syscall_has_result(t) && stall_after(t))
+		return;
 	if (t->process->page)
 		grant_fast_path(t);
-	tracee_resume(t);
+	if (t->stall_id)
+		tracee_resume_syscall(t);
+	else
+		tracee_resume(t);
 	status = tracee_wait(t);
 	if (status >= 0) {
 		if (t->process->page)

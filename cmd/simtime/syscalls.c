@@ -3,6 +3,7 @@
 #include "cmd/simtime/inet/inet.h"
 #include "cmd/simtime/kit/config.h"
 #include "cmd/simtime/process/process.h"
+#include "cmd/simtime/stalls.h"
 #include "cmd/simtime/syscall_table.h"
 
 #include <assert.h>
@@ -24,7 +25,7 @@ static enum trap trap_of(const struct syscall *s)
 void syscalls_open(void)
 {
 	for (long nr = 0; nr < SYSCALLS_MAX; nr++)
-		seccomp_set_trap(nr, trap_of(&syscall_table[nr]));
+		seccomp_set_trap(nr, sim.stalls && stalls_have_call(nr) ? TRAP_ALWAYS : trap_of(&syscall_table[nr]));
 }
 
 /* A filter of the program's own can trap any number. */
@@ -45,7 +46,7 @@ static void read_call(struct thread *t)
 
 /* --- The handlers --- */
 
-static bool has_result(const struct thread *t)
+bool syscall_has_result(const struct thread *t)
 {
 	return t->registers_dirty || t->after_syscall;
 }
@@ -53,14 +54,14 @@ static bool has_result(const struct thread *t)
 /* Runs the handler, unless an earlier one has dealt with the call. */
 static void run_handler(struct thread *t, syscall_handler *handler)
 {
-	if (handler && !has_result(t) && t->wait.kind == WAIT_NONE)
+	if (handler && !syscall_has_result(t) && t->wait.kind == WAIT_NONE)
 		handler(t);
 }
 
 /* Runs the call, unless it has a result already. */
 static long result_of(struct thread *t)
 {
-	return has_result(t) ? registers_result(&t->regs) : call_execute(t, &t->call);
+	return syscall_has_result(t) ? registers_result(&t->regs) : call_execute(t, &t->call);
 }
 
 /* The journal needs the result of a call that it has announced. */
@@ -92,7 +93,7 @@ void syscall_retry(struct thread *t)
 
 void syscall_finish_flush(struct thread *t)
 {
-	assert(has_result(t));
+	assert(syscall_has_result(t));
 	points_complete_flush(&t->flush_point);
 	disk_finish_flush(t);
 	finish_change(t);
@@ -127,10 +128,23 @@ static void prepare_process(struct thread *t)
 	proc_begin(t);
 }
 
+void syscall_start(struct thread *t)
+{
+	const struct syscall *s = syscall_of(t);
+
+	if (sim.disk)
+		run_handler(t, s->point);
+	if (sim.host)
+		run_handler(t, s->host);
+	if (sim.disk)
+		run_handler(t, s->disk);
+	if (sim.journal)
+		run_handler(t, s->journal);
+	syscall_retry(t);
+}
+
 void syscall_enter(struct thread *t)
 {
-	const struct syscall *s;
-
 	read_call(t);
 	t->after_syscall = false;
 	t->may_block_outside = false;
@@ -142,17 +156,8 @@ void syscall_enter(struct thread *t)
 		prepare_process(t);
 	pty_sync(t);
 	signals_after_writes(t);
-	if (sim.disk || enables_lookups(t))
+	if (sim.disk || sim.stalls || enables_lookups(t))
 		seccomp_trap_lookups(t);
-
-	s = syscall_of(t);
-	if (sim.disk)
-		run_handler(t, s->point);
-	if (sim.host)
-		run_handler(t, s->host);
-	if (sim.disk)
-		run_handler(t, s->disk);
-	if (sim.journal)
-		run_handler(t, s->journal);
-	syscall_retry(t);
+	if (!sim.stalls || !stall_before(t))
+		syscall_start(t);
 }

@@ -12,8 +12,11 @@
 
 /* Selects the calls that the seccomp filter traps.  The run's mode must be known. */
 void syscalls_open(void);
+/* True if the call has run, or will be skipped. */
+bool syscall_has_result(const struct thread *);
 /* Handles a thread that has stopped before a call. */
 void syscall_enter(struct thread *);
+void syscall_start(struct thread *);            /* after a stall before the call: runs all handlers */
 void syscall_retry(struct thread *);            /* after a wait: runs the handlers from `inet` on */
 void syscall_finish_flush(struct thread *);     /* after WAIT_DISK */
 /* In real time, this replaces syscall_enter: it runs only the journal's handler. */

@@ -6,6 +6,9 @@
  * calls.  Its later moments are reported if the verdict requests that.  The end of a reported flush is always reported.
  * A send has already happened at its first report.
  *
+ * In a run with stalls, the simtime of any node or client also reports each call at which a thread can stall, with `is_stall`.
+ * These reports have their own ids, and no FAULT_DURING.
+ *
  * A report takes no virtual time.  Unless its verdict has a fault, the run is the same as without it.
  */
 #ifndef FORMAT_CALL_REPORT_H
@@ -22,6 +25,14 @@
 #define CALL_REPORT_ENV "FAULTLINE_CALL_REPORTS"
 /* The last part of the path of a file from O_TMPFILE. */
 #define CALL_REPORT_UNNAMED "#unnamed"
+/* The path of a file whose directory does not exist, in the report of a stall. */
+#define CALL_REPORT_MISSING "<missing>"
+
+struct call_caller {
+	int32_t thread;                 /* its virtual id */
+	char thread_name[16];
+	char call_name[16];             /* such as "pwrite64" */
+};
 
 struct call_report {
 	uint64_t id;                    /* of the call, from 1 */
@@ -31,11 +42,14 @@ struct call_report {
 	int32_t process;                /* BEFORE: the caller's virtual id */
 	bool spans_pages;               /* BEFORE: the write is longer than a page */
 	bool has_failed;                /* AFTER */
+	bool is_stall;
+	struct call_caller caller;      /* with is_stall, whose path may also be empty, or a name such as <pipe> */
 	/* BEFORE: the absolute path, and the new path of a rename.  Each ends with a NUL, and so does the report. */
 	char paths[2 * PATH_MAX];
 };
 
 struct call_verdict {
+	uint64_t stall_ns;              /* with is_stall: the thread waits so long */
 	uint32_t watched;               /* the calls to report from now on, as bits by enum fault_call */
 	int32_t error;                  /* the call fails with this errno value; or 0 */
 	bool evicts;                    /* with an error of a flush: as in struct virtual_disk */

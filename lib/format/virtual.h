@@ -34,7 +34,10 @@
 /* With the default cost of a look, the polls of a polling loop grow up to this duration (cmd/simtime/scheduler/stretch.c). */
 enum { VIRTUAL_LOOK_NS = 10000, VIRTUAL_POLL_NS_MAX = 5000000 };
 
-/* "FD:SEED:LOOK_NS:START_UNIX_NS". With FD -1, time is real and only file changes are traced (lib/format/unsynced). */
+/*
+ * "FD:SEED:LOOK_NS:START_UNIX_NS". With FD -1, time is real and only file changes are traced (lib/format/unsynced).
+ * ":1" follows if the run has stalls.
+ */
 #define VIRTUAL_ENV "FAULTLINE_VIRTUAL"
 
 /*
@@ -88,6 +91,7 @@ struct virtual_go {
 	uint64_t paused;                /* nonzero: a host's processes are stopped, and only its network runs */
 	struct virtual_disk disk;
 	uint64_t watched;               /* as in struct call_verdict (call_report.h) */
+	uint64_t may_stall;             /* nonzero: the calls at which a thread can stall are reported */
 	uint64_t hold;                  /* enum virtual_hold */
 	uint64_t fatal;                 /* enum virtual_fatal */
 };

@@ -301,9 +301,11 @@ void account_find_gaps(struct account *a)
 		c->node[i].reads = a->node[i].reads.successes;
 		c->node[i].writes = a->node[i].writes.successes;
 	}
-	if (!c->faults && o->faults.model.nemesis)
+	if (!c->faults && o->faults.model.nemesis & ~(unsigned)FAULT_NEMESIS_STALL)
 		add(a, CHANCE, GAP_IDLE_NEMESIS);
-	if (!c->faults && plans_fault(&o->faults.model))
+	if (!c->stalls && o->faults.model.nemesis & FAULT_NEMESIS_STALL)
+		add(a, CHANCE, "the nemesis stalled no thread: make the run and its --calm longer");
+	if (!c->faults && !c->stalls && plans_fault(&o->faults.model))
 		add(a, CHANCE, "no fault of the plan started: schedule the faults before --calm and the end of the clients");
 	if (!c->histories) {
 		if (o->trial.strict && o->topology.clients > (o->virtual_time.ready ? 1 : 0))

@@ -46,7 +46,7 @@ static bool is_report(const char *path)
 /* True if the report's command reads the file. */
 static bool is_source(const char *path)
 {
-	return is_among((const char *[]){ "input", "plan", "plan.[1-9]*", NULL }, path);
+	return is_among((const char *[]){ "input", "plan", "plan.[1-9]*", "regression-plan", NULL }, path);
 }
 
 /* True if the path is below the directory of one of this run's nodes or clients. */

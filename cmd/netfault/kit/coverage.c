@@ -19,6 +19,7 @@ void coverage_add(struct coverage_counts *sum, const struct coverage_counts *c)
 	sum->histories += c->histories;
 	sum->with_gap += c->with_gap;
 	sum->faults += c->faults;
+	sum->stalls += c->stalls;
 	for (int phase = 0; phase < COVERAGE_PHASES; phase++)
 		sum->succeeded[phase] += c->succeeded[phase];
 	sum->unknown += c->unknown;
@@ -61,19 +62,26 @@ static void put_recovered(struct buf *b, const struct coverage_counts *c, uint64
 		buf_printf(b, " in %ju of %ju seeds", (uintmax_t)runs, (uintmax_t)c->runs);
 }
 
+static void put_faults(struct buf *b, const struct coverage_counts *c)
+{
+	put_count(b, "", c->faults, "fault");
+	if (c->stalls)
+		put_count(b, ", with ", c->stalls, "stall");
+}
+
 void coverage_put(struct buf *b, const struct coverage_counts *c, bool has_gaps)
 {
 	const uintmax_t before = c->succeeded[COVERAGE_BEFORE], during = c->succeeded[COVERAGE_DURING];
 	const uintmax_t after = c->succeeded[COVERAGE_AFTER];
 
 	if (!c->histories) {
-		put_count(b, "", c->faults, "fault");
+		put_faults(b, c);
 		buf_puts(b, "; no operations to count, because no client wrote JSON lines to the file 'history'");
 		return;
 	}
 	put_count(b, "", before + during + after, "operation");
-	buf_printf(b, " succeeded: %ju before, %ju during and %ju after", before, during, after);
-	put_count(b, " ", c->faults, "fault");
+	buf_printf(b, " succeeded: %ju before, %ju during and %ju after ", before, during, after);
+	put_faults(b, c);
 	put_nodes(b, c);
 	buf_puts(b, c->faults ? "; after the last fault, " : "; at the end, ");
 	put_recovered(b, c, c->writes_recovered, "writes succeeded", "no write succeeded");

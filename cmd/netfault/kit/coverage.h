@@ -37,6 +37,7 @@ struct coverage_counts {
 	uint64_t histories;             /* runs that have a history */
 	uint64_t with_gap;              /* runs with a gap that a search reports for any seed */
 	uint64_t faults;                /* that have started */
+	uint64_t stalls;                /* which need no recovery, and so do not count as faults */
 	uint64_t succeeded[COVERAGE_PHASES];            /* operations, by the time of their completion */
 	uint64_t unknown;               /* operations that may have changed something */
 	uint64_t unreturned;            /* acknowledged elements that a drained queue never returned */

@@ -1,5 +1,6 @@
 /* settings: see settings.h */
 #include "cmd/netfault/kit/settings.h"
+#include "lib/format/trace/trace.h"
 #include "lib/base/buf.h"
 
 #include <sys/resource.h>
@@ -77,4 +78,21 @@ size_t net_raise_descriptor_limit(void)
 	limit.rlim_cur = limit.rlim_max;
 	setrlimit(RLIMIT_NOFILE, &limit);
 	return limit.rlim_max;
+}
+
+const struct fault_order *net_orders(const struct net_options *o, size_t *count)
+{
+	*count = o->faults.model.order_count;
+	return o->faults.replayed ? trace_replay_orders(o->faults.replayed, count) : o->faults.model.orders;
+}
+
+bool net_has_stalls(const struct net_options *o)
+{
+	size_t count;
+	const struct fault_order *orders = net_orders(o, &count);
+
+	for (size_t i = 0; i < count; i++)
+		if (orders[i].kind == FAULT_ORDER_STALL)
+			return true;
+	return o->faults.model.nemesis & FAULT_NEMESIS_STALL || (o->faults.replayed && trace_replay_has_stalls(o->faults.replayed));
 }

@@ -213,6 +213,11 @@ static inline uint64_t net_planned_end(const struct net_options *o)
 	return o->virtual_time.stop && previous_ns != FAULT_NEVER ? previous_ns : o->until_ns;
 }
 
+/* Returns the faults of the plans and of --link, or those of the replayed trace. */
+const struct fault_order *net_orders(const struct net_options *, size_t *count);
+/* True if threads can stall in this run.  simtime then traps more calls, even if none stalls. */
+bool net_has_stalls(const struct net_options *);
+
 /* Under simtime, CLOCK_MONOTONIC shows this at the start of a run. */
 #define NET_SIMTIME_START_NS UINT64_C(1000000000000)
 

@@ -208,11 +208,11 @@ static void end_test(struct lockstep *l)
 		freeze_all(&l->parties, &l->console);
 	if (o->virtual_time.hosts && l->run.now_ns == l->agenda.until_ns)
 		cut_off_clients(l);
-	if (o->virtual_time.hosts && o->faults.model.nemesis && !l->cluster.faults.has_started_any && l->run.status == EXIT_DONE &&
-	    !freeze_has_happened())
+	if (o->virtual_time.hosts && o->faults.model.nemesis & ~(unsigned)FAULT_NEMESIS_STALL && !l->cluster.faults.has_started_any &&
+	    l->run.status == EXIT_DONE && !freeze_has_happened())
 		run_warn_untested(&l->run, GAP_IDLE_NEMESIS);
 	if (l->run.status <= EXIT_NO && !signals_came() && !freeze_has_happened())
-		crash_points_warn(&l->observers.points);
+		observers_warn(&l->observers);
 	if (l->run.status == EXIT_DONE)
 		disks_check_refusals(&l->observers.disks);
 }

@@ -71,6 +71,20 @@ struct point_text calls_describe(const struct host_calls *h, const struct file_c
 	return text;
 }
 
+struct point_text calls_describe_stall(const struct file_call *c, enum fault_moment moment)
+{
+	struct point_text text;
+	char *end = text.s + sprintf(text.s, "%s %s%s", plan_moment_name[moment], c->caller->call_name, *c->path ? " " : "");
+
+	end = copy_path(end, c->path);
+	if (*c->new_path)
+		end = copy_path(stpcpy(end, " to "), c->new_path);
+	end += sprintf(end, ", in thread %d (", c->caller->thread);
+	end = copy_path(end, c->caller->thread_name);
+	sprintf(end, ") of process %d", c->process);
+	return text;
+}
+
 /* --- Unflushed writes --- */
 
 static void add_use(struct file_uses *list, const struct file_call *c)

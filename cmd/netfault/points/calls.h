@@ -5,7 +5,7 @@
 #ifndef POINTS_CALLS_H
 #define POINTS_CALLS_H
 
-#include "lib/core/fault/fault.h"
+#include "lib/format/call_report.h"
 
 enum {
 	CALLS_PROCESSES_MAX = 32,       /* further processes take the places of earlier ones */
@@ -24,6 +24,7 @@ struct file_call {
 	bool spans_pages;
 	bool flushes_writes;            /* it is a flush of a file that has unflushed writes */
 	struct point_kind *kind;        /* or NULL */
+	const struct call_caller *caller;       /* of a call that can stall; otherwise NULL */
 };
 
 /* sync has no way to report an error. */
@@ -62,6 +63,8 @@ const struct past_call *calls_previous(const struct host_calls *, const struct f
  * The call must not have been added yet.
  */
 struct point_text calls_describe(const struct host_calls *, const struct file_call *, enum fault_moment, bool fails);
+/* Returns a text such as "before pwrite64 log, in thread 4194306 (writer) of process 4194305". */
+struct point_text calls_describe_stall(const struct file_call *, enum fault_moment);
 void calls_add(struct host_calls *, const struct file_call *);
 
 bool calls_is_unflushed(const struct host_calls *, const char *path);

@@ -7,6 +7,16 @@
 #include <errno.h>
 #include <stdlib.h>
 
+char *triggers_resolve_nodes(struct fault_net *net, uint64_t seed, const struct fault_order *o)
+{
+	const struct fault_stream draws = fault_stream(seed, "trigger", "", 0, "", 0);
+	char *nodes = fault_names_drawn(net, o, (struct fault_stream){ fault_bits(draws, o->line) });
+
+	if (!nodes)
+		die_of_memory(strlen(o->nodes));
+	return nodes;
+}
+
 void triggers_add(struct triggers *all, const struct fault_order *order, const struct net_place *place)
 {
 	size_t i = all->count;
@@ -37,7 +47,7 @@ static bool matches_file(const char *pattern, const struct host_calls *h, const 
 {
 	if (!*pattern || plan_file_matches(pattern, c->path) || plan_file_matches(pattern, c->new_path))
 		return true;
-	for (size_t i = 0; c->type == FAULT_CALL_SEND && i < h->unflushed.count; i++)
+	for (size_t i = 0; c->type == FAULT_CALL_SEND && !c->caller && i < h->unflushed.count; i++)
 		if (plan_file_matches(pattern, h->unflushed.use[i].path))
 			return true;
 	return false;
@@ -45,7 +55,13 @@ static bool matches_file(const char *pattern, const struct host_calls *h, const 
 
 static bool matches_host(const struct fault_order *o, const char *name)
 {
-	return *o->trigger.host ? !strcmp(o->trigger.host, name) : plan_mentions(o, name);
+	return *o->trigger.host ? !strcmp(o->trigger.host, name) : !o->nodes || plan_mentions(o, name);
+}
+
+bool triggers_is_match(const struct fault_order *o, const char *name, const struct host_calls *h, const struct file_call *c)
+{
+	return (o->trigger.call == c->type || o->trigger.call == FAULT_CALL_ANY) && matches_host(o, name) &&
+	       matches_file(o->trigger.file, h, c) && (!fault_is_single_error(o) || call_can_fail(c));
 }
 
 /* Only death or an error interrupts a write. */
@@ -62,8 +78,7 @@ void triggers_match(struct triggers *all, const struct host_calls *h, const stru
 		struct trigger *t = &all->trigger[i];
 		const struct fault_trigger *wanted = &t->order.trigger;
 
-		if (t->state != TRIGGER_WAITING || wanted->call != c->type || !matches_host(&t->order, name) ||
-		    !matches_file(wanted->file, h, c) || (fault_is_single_error(&t->order) && !call_can_fail(c)))
+		if (t->state != TRIGGER_WAITING || !triggers_is_match(&t->order, name, h, c))
 			continue;
 		if (t->matches[c->node]++ < wanted->skipped)
 			continue;
@@ -72,7 +87,8 @@ void triggers_match(struct triggers *all, const struct host_calls *h, const stru
 		t->call_id = c->id;
 		t->kind = c->kind;
 		free(t->point);
-		t->point = must_strdup(calls_describe(h, c, wanted->moment, fault_is_single_error(&t->order)).s);
+		t->point = must_strdup(c->caller ? calls_describe_stall(c, wanted->moment).s :
+				       calls_describe(h, c, wanted->moment, fault_is_single_error(&t->order)).s);
 		verdict->follows |= wanted->moment != FAULT_BEFORE;
 		verdict->tears |= wanted->moment == FAULT_DURING && interrupts(&t->order, name);
 	}

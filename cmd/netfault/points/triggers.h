@@ -33,8 +33,12 @@ struct triggers {
 	size_t count, room;
 };
 
+/* Returns the nodes of a planned order, with "*" and "?" resolved.  The caller frees them. */
+char *triggers_resolve_nodes(struct fault_net *, uint64_t seed, const struct fault_order *);
 /* Takes over the order's nodes. */
 void triggers_add(struct triggers *, const struct fault_order *, const struct net_place *);
+/* True if the order's trigger selects this call of this node.  Here and below, a call that can stall needs no host_calls. */
+bool triggers_is_match(const struct fault_order *, const char *name, const struct host_calls *, const struct file_call *);
 /* Counts a call that starts.  If it is a trigger's, sets `follows` and `tears`. */
 void triggers_match(struct triggers *, const struct host_calls *, const struct file_call *, struct call_verdict *);
 /* Sets `stops` and `error` if the report's moment is a trigger's. */

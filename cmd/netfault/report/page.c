@@ -129,7 +129,7 @@ static void find_crash_point(const struct report *r, struct buf *spotlight)
 	struct trace_event e;
 
 	while (reader && trace_next(reader, &e) > 0 && e.at <= failure_time(r)) {
-		if (e.kind != TRACE_TRIGGER)
+		if (e.kind != TRACE_TRIGGER || trace_is_stall(&e))
 			continue;
 		spotlight->len = 0;
 		buf_printf(spotlight, "--spotlight=%.*s@%juns=crash point%c", (int)e.node.len, e.node.p, (uintmax_t)e.at, '\0');

@@ -9,6 +9,7 @@ enum { ROWS_MAX = 12 };
 
 struct listed_event {
 	enum trace_event_kind kind;
+	bool is_stall;
 	const char *name, *label;
 	void (*describe)(struct buf *, const struct trace_event *);
 };
@@ -22,13 +23,13 @@ static void put_row(struct buf *b, const struct listed_event *listed, const stru
 static void list_last(struct report *r, const struct listed_event *listed, uint64_t until_ns)
 {
 	char *path = path_of(r->directory, "trace");
-	struct trace_reader *reader = r->hosts ? trace_reader_open(path) : NULL;
+	struct trace_reader *reader = r->virtual_time ? trace_reader_open(path) : NULL;
 	struct buf last[ROWS_MAX] = { 0 };
 	size_t count = 0, first;
 	struct trace_event e;
 
 	while (reader && trace_next(reader, &e) > 0 && e.at <= until_ns) {
-		if (e.kind != listed->kind)
+		if (e.kind != listed->kind || trace_is_stall(&e) != listed->is_stall)
 			continue;
 		last[count % ROWS_MAX].len = 0;
 		put_row(&last[count++ % ROWS_MAX], listed, &e);
@@ -48,6 +49,7 @@ static void list_last(struct report *r, const struct listed_event *listed, uint6
 
 void report_points(struct report *r, uint64_t until_ns)
 {
-	list_last(r, &(struct listed_event){ TRACE_TRIGGER, "trigger", "crash point", trace_describe_trigger }, until_ns);
-	list_last(r, &(struct listed_event){ TRACE_DAMAGE, "damage", "damage", trace_describe_damage }, until_ns);
+	list_last(r, &(struct listed_event){ TRACE_TRIGGER, false, "trigger", "crash point", trace_describe_trigger }, until_ns);
+	list_last(r, &(struct listed_event){ TRACE_TRIGGER, true, "trigger", "stalls", trace_describe_trigger }, until_ns);
+	list_last(r, &(struct listed_event){ TRACE_DAMAGE, false, "damage", "damage", trace_describe_damage }, until_ns);
 }

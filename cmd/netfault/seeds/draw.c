@@ -97,6 +97,7 @@ static void choose_nemesis(const struct net_setup *o, bool chains, struct recipe
 
 	if (!fault->nemesis)
 		return;
+	chains &= fault->nemesis != FAULT_NEMESIS_STALL;
 	plan_nemesis_print(&kinds, choose_kinds(&rng, fault->nemesis, chains));
 	buf_putc(&kinds, '\0');
 	recipe_add(r, "nemesis", kinds.at);

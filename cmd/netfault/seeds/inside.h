@@ -162,6 +162,8 @@ void items_add_late_ends(struct items *, const struct net_setup *, struct extent
 /* Moves the options that only cause faults from a copy of a recipe to the items, which point into the original. */
 void items_move_options(struct items *, struct recipe *copy, const struct recipe *original);
 void items_add_requests(struct items *, uint64_t count);
+/* Replaces the single stalls with lasting ones at the same calls, which also find their moment in other seeds. */
+void items_generalize_stalls(struct items *, const struct net_options *);
 /* Returns a copy of the recipe with the remaining items. */
 struct recipe items_put(const struct items *, const struct recipe *);
 
@@ -216,7 +218,7 @@ struct run_inputs { char *plan, *input; };
 void commands_put(struct buf *, const struct report *, const struct recipe *, const struct run_inputs *);
 /* Adds the row with the command that stops the run just before its failure.  The report must have explained that. */
 void commands_add_debug(struct report *, const struct recipe *, const struct run_inputs *, const struct failure *);
-/* Adds the rows about other seeds, with the command that runs them. */
+/* Adds the rows about other seeds, with the command that runs them.  The inputs are those of that command. */
 void commands_add_regression(struct report *, const struct run_inputs *, const struct regression *);
 
 /* --- report.c --- */

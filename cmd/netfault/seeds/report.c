@@ -228,6 +228,21 @@ static bool gather(struct report *page, struct pool *p, const struct recipe *r, 
 	return has_files;
 }
 
+/* The regression test has its own plan if its stalls were generalized.  Returns false if that cannot be written. */
+static bool add_regression(struct report *page, const struct recipe *shrunk, struct run_inputs inputs, const struct regression *found)
+{
+	const struct buf *plan = &found->recipe.plan;
+	const bool differs = found->failed && plan->len && (plan->len != shrunk->plan.len || memcmp(plan->at, shrunk->plan.at, plan->len) != 0);
+	bool written = true;
+
+	if (differs)
+		inputs.plan = keep_write("regression-plan", plan, &written);
+	commands_add_regression(page, &inputs, found);
+	if (differs)
+		free(inputs.plan);
+	return written;
+}
+
 bool report(struct pool *p, const struct net_options *o, const struct recipe *r, const struct verdict *first,
 	    const char *staged, const struct shrunk *s)
 {
@@ -252,7 +267,7 @@ bool report(struct pool *p, const struct net_options *o, const struct recipe *r,
 	if (has_files)
 		explain(&page, r, v);
 	if (s->reduced)
-		commands_add_regression(&page, &inputs, &s->regression);
+		has_files &= add_regression(&page, r, inputs, &s->regression);
 	commands_add_debug(&page, r, &inputs, &v->failure);
 	prepend_shrunk(&page, s, o->virtual_time.hosts && has_files ? duration_of(&page, v) : s->after.until_ns);
 	complete = has_files && (!keeps || write_page(&page, r, v));

@@ -220,7 +220,7 @@ static bool writes_before_faults(struct shrinker *s)
 	bool passes;
 
 	for (const struct item *item = s->items.item; item < s->items.item + s->items.count; item++)
-		if (item->kind == ITEM_FAULT && !item->off)
+		if (item->kind == ITEM_FAULT && !item->off && item->fault.kind != FAULT_ORDER_STALL)
 			first_ns = least(first_ns, item->fault.at_ns);
 	if (first_ns == FAULT_NEVER)
 		return true;
@@ -379,13 +379,14 @@ static struct run_size size_of(const struct shrinker *s)
 }
 
 /* A shrunk run ends as early as it can, so the smallest delay would hide its failure.  The other seeds get the whole run. */
-static struct regression try_other_seeds(struct shrinker *s, const struct recipe *shrunk)
+static struct regression try_other_seeds(struct shrinker *s, const struct recipe *shrunk, const struct net_options *o)
 {
 	struct items faults = s->items;
 	struct regression found;
 
 	while (faults.count && faults.item[faults.count - 1].kind == ITEM_REQUEST)
 		faults.count--;
+	items_generalize_stalls(&faults, o);
 	found = regression_find(s->pool, items_put(&faults, &s->whole), s->verdict);
 	if (found.failed || shrinker_is_over(s))
 		return found;
@@ -436,7 +437,7 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 	shrunk.runs = pool->runs;
 	pool->until_ns = pool->started_ns + o->shrink_ns;
 	if (shrunk.reduced && !pool->broken.len)
-		shrunk.regression = try_other_seeds(&s, r);
+		shrunk.regression = try_other_seeds(&s, r, &o->net->options);
 	pool->until_ns = 0;
 	items_release(&s.items);
 	recipe_release(&original);

@@ -28,7 +28,7 @@ void summary_print(const struct summary *s, bool has_gaps)
 	struct buf line = { 0 };
 
 	coverage_put(&line, c, has_gaps);
-	if (c->histories || c->faults)
+	if (c->histories || c->faults || c->stalls)
 		warn("%.*s", (int)line.len, line.at);
 	buf_release(&line);
 	if (c->actions)

@@ -19,6 +19,7 @@ struct sim_config {
 	bool netfault;                  /* netfault controls time and stdin, until a signal from outside ends the run */
 	bool host;                      /* --hosts: stdin and stdout carry packets */
 	bool disk;                      /* on a host and in a crash test: flushes take time, and file calls are reported */
+	bool stalls;                    /* threads can stall, so more calls are trapped, and none takes the fast path */
 	bool journal;                   /* --lose-unsynced */
 	bool realtime;                  /* only the journal is kept: time is real, and threads run concurrently */
 	uint64_t start_unix_ns;

@@ -65,7 +65,7 @@ bool signals_pending(const struct process *p, int signal)
 
 static void mark_interrupted(struct wait *w)
 {
-	if (w->kind == WAIT_NONE || w->kind == WAIT_VFORK || w->kind == WAIT_DISK)
+	if (w->kind == WAIT_NONE || w->kind == WAIT_VFORK || w->kind == WAIT_DISK || w->kind == WAIT_STALL)
 		return;
 	w->ready = true;
 	w->signalled = true;

@@ -28,6 +28,7 @@ struct scheduler_hooks {
 	struct call_verdict (*report_call)(const struct call_report *, size_t bytes);
 
 	void (*retry_call)(struct thread *);            /* runs the handlers again after a wait */
+	void (*start_call)(struct thread *);            /* runs the handlers after a stall */
 	void (*finish_flush)(struct thread *);          /* records the flush after WAIT_DISK */
 	/* Returns the ready descriptors to a poll or select, or a timeout.  False: the thread keeps waiting. */
 	bool (*finish_poll)(struct thread *, bool timed_out);
@@ -49,6 +50,7 @@ struct turn {
 	uint64_t until_ns;              /* netfault sends nothing before this time */
 	uint64_t busy_until_ns;         /* the same for running threads, which on a host may finish their work first */
 	bool wrote_stdout;              /* since the last report */
+	bool may_stall;                 /* as in struct virtual_go */
 	uint64_t stdin_bytes_pending;   /* announced by netfault, and still unread */
 	uint64_t hold;                  /* as in struct virtual_go */
 	uint64_t fatal;                 /* likewise */

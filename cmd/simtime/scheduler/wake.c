@@ -148,6 +148,18 @@ static void finish_vfork(struct thread *t)
 		call_return(t, -EAGAIN);
 }
 
+/* A signal that has arrived during the stall must interrupt the call's own wait. */
+static bool end_stall(struct thread *t)
+{
+	make_runnable(t);
+	if (t->wait.precedes_call)
+		sched.hooks->start_call(t);
+	if (t->wait.kind == WAIT_NONE)
+		return true;
+	signals_scan(t->process);
+	return false;
+}
+
 /* Returns false if the thread has to keep waiting. */
 static bool complete(struct thread *t)
 {
@@ -177,6 +189,8 @@ bool wait_end(struct thread *t)
 	const bool signalled = t->wait.signalled;
 
 	pty_sync(t);
+	if (t->wait.kind == WAIT_STALL)
+		return end_stall(t);
 	if (!complete(t) && signalled && signals_interrupt_wait(t))
 		interrupt(t);
 	return t->wait.kind == WAIT_NONE;
@@ -202,6 +216,11 @@ void wait_time_out(struct thread *t)
 	assert(t->wait.deadline_ns <= sched.now_ns);
 	assert(kind != WAIT_NONE);
 	assert(kind != WAIT_EXITED);
+	/* The call's handlers run only once the thread is chosen. */
+	if (kind == WAIT_STALL) {
+		t->wait.ready = true;
+		return;
+	}
 	make_runnable(t);
 	switch (kind) {
 	case WAIT_DISK:

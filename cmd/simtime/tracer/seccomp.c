@@ -63,7 +63,7 @@ static const struct seccomp_rule *find_rule(uint32_t nr)
 
 	if (sim.realtime)
 		mode = MODE_REALTIME;
-	else if (sim.journal)
+	else if (sim.journal || sim.stalls)     /* both need every mmap */
 		mode = MODE_JOURNAL;
 	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
 		if (rules[i].nr == nr && rules[i].modes & mode)

@@ -78,6 +78,7 @@ enum wait_kind {
 	WAIT_NONE,                      /* runnable */
 	WAIT_TIME,
 	WAIT_DISK,                      /* after a call, for its flush, which no signal interrupts */
+	WAIT_STALL,                     /* before or after a call; no signal interrupts it either */
 	WAIT_FUTEX,
 	WAIT_DESCRIPTOR,                /* for `events` of `fd`; then the kernel runs the call */
 	WAIT_RETRY,                     /* the same, or (events 0) for another thread's call; then the handlers run again */
@@ -112,6 +113,7 @@ struct wait {
 	struct futex_key futex;         /* FUTEX */
 	uint32_t futex_bitset;
 	uint64_t signals;               /* SIGNAL: the awaited set */
+	bool precedes_call;             /* STALL */
 	int child_pid, child_id;        /* VFORK */
 };
 
@@ -161,6 +163,9 @@ struct thread {
 	/* files */
 	struct change *change;          /* --lose-unsynced: its call's directory change or flush; or NULL */
 	struct point point, flush_point;        /* a synchronous write has both */
+
+	/* top level */
+	uint64_t stall_id;              /* of its reported call, if it may stall after that; or 0 */
 };
 
 /* Handles the call before which the thread is stopped.  See cmd/simtime/syscalls.h. */

@@ -12,6 +12,12 @@ static inline bool fault_is_single_error(const struct fault_order *o)
 	return o->trigger.call && o->disk.error && !o->for_ns;
 }
 
+/* True if the order stalls only the call of its trigger.  Any other stall is lasting: the seed chooses among the matching calls. */
+static inline bool fault_is_single_stall(const struct fault_order *o)
+{
+	return o->kind == FAULT_ORDER_STALL && o->trigger.call != FAULT_CALL_ANY && !o->for_ns;
+}
+
 /* With the nemesis `disk`, two seeds in three favour its errors.  The third favours long stalls and aimed crashes. */
 static inline bool fault_seed_favours_errors(uint64_t seed)
 {

@@ -157,6 +157,7 @@ enum fault_kind {
 	FAULT_ORDER_CALM,               /* ends everything: heal, resume, restart, skew 0, the options' settings; no nemesis after it */
 	FAULT_ORDER_DISK,               /* a node's disk fails or is slow; with neither, it works again */
 	FAULT_ORDER_DAMAGE,             /* one file of each node is damaged; this has no duration, and is never in force */
+	FAULT_ORDER_STALL,              /* a thread waits at a call; only planned, and always with a trigger */
 	FAULT_ORDERS,
 };
 
@@ -186,7 +187,10 @@ enum fault_call {
 	FAULT_CALL_NONE,
 	FAULT_CALL_WRITE, FAULT_CALL_FLUSH, FAULT_CALL_CREATE, FAULT_CALL_RENAME, FAULT_CALL_UNLINK, FAULT_CALL_TRUNCATE,
 	FAULT_CALL_SEND,                /* to another host, while a write is unflushed */
-	FAULT_CALL_MODE,                /* a change of permissions; no trigger has it */
+	FAULT_CALL_MODE,                /* a change of permissions; this and the next ones trigger only stalls */
+	FAULT_CALL_READ, FAULT_CALL_OPEN, FAULT_CALL_CLOSE, FAULT_CALL_STAT, FAULT_CALL_SEEK, FAULT_CALL_LOCK, FAULT_CALL_MAP,
+	FAULT_CALL_UNMAP, FAULT_CALL_WAIT, FAULT_CALL_WAKE, FAULT_CALL_SPAWN,
+	FAULT_CALL_ANY,                 /* a stall that names no call */
 	FAULT_CALLS,
 };
 
@@ -239,8 +243,9 @@ struct fault_order {
 	double drift;                   /* SKEW: 1 is right */
 	bool kills;                     /* CRASH: only the processes die, and the machine keeps its power */
 	struct fault_disk disk;         /* DISK */
-	struct fault_trigger trigger;   /* CRASH, PAUSE, DISK */
+	struct fault_trigger trigger;   /* CRASH, PAUSE, DISK, STALL */
 	struct fault_file_damage damage;        /* DAMAGE */
+	uint64_t stall_ns;              /* STALL: how long the thread waits; 0: the caller chooses */
 };
 
 void fault_order_release(struct fault_order *);
@@ -261,6 +266,7 @@ enum fault_nemesis {
 	FAULT_NEMESIS_KILL = 1024,      /* like CRASH, with `kills` */
 	FAULT_NEMESIS_DISK = 2048,      /* errors or slow flushes, on a minority or on all local nodes */
 	FAULT_NEMESIS_DAMAGE = 4096,    /* damaged files, on one fixed minority of the local nodes, or on one node */
+	FAULT_NEMESIS_STALL = 8192,     /* stalls of single threads, which the caller chooses: the net ignores this bit */
 };
 
 struct fault_options {

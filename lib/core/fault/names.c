@@ -61,13 +61,14 @@ static size_t candidates(const struct fault_net *net, const struct fault_order *
 /* A word that is a name, marked in net->named; or what is wrong with it. */
 static const char *check_name(struct fault_net *net, const struct fault_order *o, const struct word *w)
 {
-	int node = fault_is_of_node(o->kind) ? fault_net_node(net, w->at, w->len) : fault_net_end(net, w->at, w->len);
+	const bool needs_node = fault_is_of_node(o->kind) && o->kind != FAULT_ORDER_STALL;
+	int node = needs_node ? fault_net_node(net, w->at, w->len) : fault_net_end(net, w->at, w->len);
 
 	if (!w->len)
 		return "a node's name is missing";
 	if (node < 0)
 		return fault_clause(net->why, "there is no node '", w->at, w->len, "'");
-	if (fault_is_of_node(o->kind) && (size_t)node >= candidates(net, o))
+	if (needs_node && (size_t)node >= candidates(net, o))
 		return fault_clause(net->why, "the node '", w->at, w->len, "' runs elsewhere");
 	if (fault_bit(net->named, (size_t)node))
 		return fault_clause(net->why, "the node '", w->at, w->len, "' is named twice");
@@ -177,7 +178,7 @@ const char *fault_check(struct fault_net *net, const struct fault_order *o)
 {
 	const char *host = o->trigger.host, *wrong;
 
-	if (o->trigger.call && !net->options.disks)
+	if (o->trigger.call && o->kind != FAULT_ORDER_STALL && !net->options.disks)
 		return "a fault at a call needs --hosts";
 	if (*host && fault_net_node(net, host, strlen(host)) < 0)
 		return fault_clause(net->why, "host '", host, strlen(host), "' is not a node");
@@ -208,6 +209,8 @@ const char *fault_check(struct fault_net *net, const struct fault_order *o)
 		if ((unsigned)o->damage.how > FAULT_DAMAGE_REMOVE)
 			return "there is no such kind of damage";
 		return check_names(net, o, false);
+	case FAULT_ORDER_STALL:
+		return o->trigger.call ? check_names(net, o, false) : "stall is valid only in a plan";
 	default:
 		return (unsigned)o->kind < FAULT_ORDERS ? check_names(net, o, false) : "there is no such fault";
 	}

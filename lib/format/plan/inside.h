@@ -85,10 +85,10 @@ enum {
 	OF_LINK = 1 << FAULT_ORDER_LINK, OF_PARTITION = 1 << FAULT_ORDER_PARTITION,
 	OF_ISOLATE = 1 << FAULT_ORDER_ISOLATE, OF_CRASH = 1 << FAULT_ORDER_CRASH, OF_RESTART = 1 << FAULT_ORDER_RESTART,
 	OF_PAUSE = 1 << FAULT_ORDER_PAUSE, OF_RESUME = 1 << FAULT_ORDER_RESUME, OF_SKEW = 1 << FAULT_ORDER_SKEW,
-	OF_DISK = 1 << FAULT_ORDER_DISK, OF_DAMAGE = 1 << FAULT_ORDER_DAMAGE,
-	OF_NODES = OF_ISOLATE | OF_CRASH | OF_RESTART | OF_PAUSE | OF_RESUME | OF_SKEW | OF_DISK | OF_DAMAGE,
-	OF_LASTING = OF_LINK | OF_PARTITION | OF_ISOLATE | OF_CRASH | OF_PAUSE | OF_SKEW | OF_DISK,
-	OF_TRIGGERED = OF_CRASH | OF_PAUSE | OF_DISK,
+	OF_DISK = 1 << FAULT_ORDER_DISK, OF_DAMAGE = 1 << FAULT_ORDER_DAMAGE, OF_STALL = 1 << FAULT_ORDER_STALL,
+	OF_NODES = OF_ISOLATE | OF_CRASH | OF_RESTART | OF_PAUSE | OF_RESUME | OF_SKEW | OF_DISK | OF_DAMAGE | OF_STALL,
+	OF_LASTING = OF_LINK | OF_PARTITION | OF_ISOLATE | OF_CRASH | OF_PAUSE | OF_SKEW | OF_DISK | OF_STALL,
+	OF_TRIGGERED = OF_CRASH | OF_PAUSE | OF_DISK | OF_STALL,
 	OF_ANY = (1 << FAULT_ORDERS) - 1,
 };
 
@@ -123,7 +123,7 @@ int plan_copy_text(char *to, size_t bytes_max, const char *name, struct wire_tex
 /* Appends a field with a comma before it, unless its text is empty. */
 void plan_print_text(struct buf *, const char *name, const char *text);
 /* Sets the field `before`, `during`, `after`, `file` or `host`.  0, or -1 and error. */
-int plan_trigger_field(struct fault_trigger *, const char *name, struct wire_text value, struct plan_error *);
+int plan_trigger_field(struct fault_order *, const char *name, struct wire_text value, struct plan_error *);
 /* After the last field.  0, or -1 and error. */
 int plan_trigger_check(const struct fault_order *, struct plan_error *);
 /* Appends each field with a comma before it. */

@@ -19,7 +19,8 @@ const char *const plan_kind_name[PLAN_TYPES + 1] = {
 	[FAULT_ORDER_LINK] = "link", [FAULT_ORDER_PARTITION] = "partition", [FAULT_ORDER_ISOLATE] = "isolate",
 	[FAULT_ORDER_HEAL] = "heal", [FAULT_ORDER_CRASH] = "crash", [FAULT_ORDER_RESTART] = "restart",
 	[FAULT_ORDER_PAUSE] = "pause", [FAULT_ORDER_RESUME] = "resume", [FAULT_ORDER_SKEW] = "skew",
-	[FAULT_ORDER_CALM] = "calm", [FAULT_ORDER_DISK] = "disk", [FAULT_ORDER_DAMAGE] = "damage", [PLAN_KILL] = "kill",
+	[FAULT_ORDER_CALM] = "calm", [FAULT_ORDER_DISK] = "disk", [FAULT_ORDER_DAMAGE] = "damage", [FAULT_ORDER_STALL] = "stall",
+	[PLAN_KILL] = "kill",
 };
 
 const char *const plan_shape_name[FAULT_SHAPES + 1] = {

@@ -64,11 +64,16 @@ static int take_at(struct fault_order *o, const char *name, const json_t *value,
 	return time_value(value, &o->at_ns) ? 0 : wrong_value(e, name, value, TIME_RIGHT);
 }
 
+static int parse_length(uint64_t *ns, const char *name, const json_t *value, struct plan_error *e)
+{
+	if (!time_value(value, ns))
+		return wrong_value(e, name, value, TIME_RIGHT);
+	return *ns ? 0 : wrong_value(e, name, value, "must be longer than 0s");
+}
+
 static int take_for(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
 {
-	if (!time_value(value, &o->for_ns))
-		return wrong_value(e, name, value, TIME_RIGHT);
-	return o->for_ns ? 0 : wrong_value(e, name, value, "must be longer than 0s");
+	return parse_length(&o->for_ns, name, value, e);
 }
 
 static int take_id(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
@@ -215,6 +220,8 @@ static int parse_delay(struct fault_order *o, const char *name, const json_t *va
 {
 	if (o->kind == FAULT_ORDER_LINK)
 		return take_setting(o, name, value, e);
+	if (o->kind == FAULT_ORDER_STALL)
+		return parse_length(&o->stall_ns, name, value, e);
 	return time_value(value, &o->disk.delay_ns) ? 0 : wrong_value(e, name, value, TIME_RIGHT);
 }
 
@@ -235,7 +242,7 @@ static int parse_string(struct fault_order *o, const char *name, const json_t *v
 		return wrong_value(e, name, value, "must be a string");
 	if (o->kind == FAULT_ORDER_DAMAGE)
 		return plan_damage_field(&o->damage, name, string_piece(value), e);
-	return plan_trigger_field(&o->trigger, name, string_piece(value), e);
+	return plan_trigger_field(o, name, string_piece(value), e);
 }
 
 static int parse_nth(struct fault_order *o, const char *name, const json_t *value, struct plan_error *e)
@@ -257,13 +264,14 @@ static const struct member {
 	{ "link", OF_LINK, take_link }, { "groups", OF_PARTITION, take_groups }, { "shape", OF_PARTITION, take_shape },
 	{ "node", OF_NODES, take_node }, { "one_way", OF_PARTITION | OF_ISOLATE, take_one_way },
 	{ "offset", OF_SKEW | OF_DAMAGE, parse_offset }, { "drift", OF_SKEW, take_drift },
-	{ "loss", OF_LINK, take_setting }, { "delay", OF_LINK | OF_DISK, parse_delay }, { "duplicate", OF_LINK, take_setting },
+	{ "loss", OF_LINK, take_setting }, { "delay", OF_LINK | OF_DISK | OF_STALL, parse_delay }, { "duplicate", OF_LINK, take_setting },
 	{ "reorder", OF_LINK, take_setting }, { "corrupt", OF_LINK, take_setting }, { "truncate", OF_LINK, take_setting },
 	{ "rate", OF_LINK, take_setting }, { "chunk", OF_LINK, take_setting }, { "close", OF_LINK, take_setting },
 	{ "reset", OF_LINK, take_setting }, { "limit", OF_LINK, take_setting }, { "share", OF_LINK, take_setting },
 	{ "error", OF_DISK, parse_disk_word }, { "only", OF_DISK, parse_disk_word },
-	{ "before", OF_TRIGGERED, parse_string }, { "during", OF_TRIGGERED, parse_string }, { "after", OF_TRIGGERED, parse_string },
-	{ "file", OF_TRIGGERED | OF_DAMAGE, parse_string }, { "nth", OF_TRIGGERED, parse_nth }, { "host", OF_TRIGGERED, parse_string },
+	{ "before", OF_TRIGGERED, parse_string }, { "after", OF_TRIGGERED, parse_string },
+	{ "during", OF_TRIGGERED & ~OF_STALL, parse_string }, { "host", OF_TRIGGERED & ~OF_STALL, parse_string },
+	{ "file", OF_TRIGGERED | OF_DAMAGE, parse_string }, { "nth", OF_TRIGGERED, parse_nth },
 	{ "how", OF_DAMAGE, parse_string }, { "for", OF_LASTING, take_for },
 };
 enum { MEMBERS = sizeof(members) / sizeof(*members) };
@@ -368,7 +376,7 @@ static void check_missing(struct parsing *p)
 	const bool is_timed = !p->body && lacks(p, "before") && lacks(p, "during") && lacks(p, "after");
 	struct plan_error *e = &p->error;
 
-	if (is_timed && (1U << kind & OF_TRIGGERED) && (has(p, "file") || has(p, "nth") || has(p, "host")))
+	if (is_timed && (1U << kind & OF_TRIGGERED & ~OF_STALL) && (has(p, "file") || has(p, "nth") || has(p, "host")))
 		record(p, plan_wrong(e, "file, nth and host select a call: add before, during or after"));
 	else if (is_timed && lacks(p, "at"))
 		record(p, plan_wrong(e, "at is missing: the time since the run began, as \"2s\""));
@@ -427,6 +435,8 @@ static void parse_object(struct parsing *p)
 	json_object_foreach(p->object, name, value)
 		record(p, take_member(o, wire_text_of(name), value, p->body, &p->error));
 	check_missing(p);
+	if (o->kind == FAULT_ORDER_STALL && !o->trigger.call && !p->body)
+		o->trigger.call = FAULT_CALL_ANY;
 	if (!p->errors->len)
 		record(p, plan_disk_check(&o->disk, &p->error) || plan_trigger_check(o, &p->error) ||
 			  plan_damage_check(&o->damage, &p->error));

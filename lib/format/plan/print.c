@@ -75,6 +75,8 @@ void plan_print(struct buf *b, const struct fault_order *o, bool with_at)
 		plan_settings_print(b, &o->settings);
 	if (with_at && o->trigger.call)
 		plan_trigger_print(b, &o->trigger);
+	if (o->stall_ns)
+		buf_printf(b, ",\"delay\":\"%s\"", plan_time_text(o->stall_ns).s);
 	if (o->for_ns && OF_LASTING & 1U << o->kind)
 		buf_printf(b, ",\"for\":\"%s\"", plan_time_text(o->for_ns).s);
 	buf_putc(b, '}');

@@ -262,6 +262,7 @@ static int take_words(struct fault_order *o, struct words *w, struct plan_error 
 	case FAULT_ORDER_SKEW: return take_skew(o, w, e);
 	case FAULT_ORDER_DISK: return parse_disk(o, w, e);
 	case FAULT_ORDER_DAMAGE: return plan_wrong(e, "damage is valid only in a plan of netfault --hosts");
+	case FAULT_ORDER_STALL: return plan_wrong(e, "stall is valid only in a plan of netfault --hosts or --virtual");
 	case FAULT_ORDER_CALM: return w->count ? plan_wrong(e, "calm takes no '%.*s'", SHOWN(word(w, 0))) : 0;
 	default: return take_nodes(o, w, e);
 	}
@@ -285,7 +286,7 @@ static const struct opt_command commands[] = {
 	{ "calm", "", "end all faults", .elsewhere = "clear restore" },
 };
 enum { COMMANDS = sizeof(commands) / sizeof(*commands) };
-_Static_assert(COMMANDS == (int)PLAN_TYPES, "each type but damage needs a command, and one-way is the only other command");
+_Static_assert(COMMANDS == (int)PLAN_TYPES - 1, "each type but damage and stall needs a command, and one-way is the only other command");
 
 const struct opt_command *plan_command(size_t i)
 {
@@ -316,7 +317,7 @@ static const struct { const char *name; unsigned bits; } known[] = {
 	{ "one-way", FAULT_NEMESIS_ONE_WAY }, { "crash", FAULT_NEMESIS_CRASH }, { "crash-all", FAULT_NEMESIS_CRASH_ALL },
 	{ "pause", FAULT_NEMESIS_PAUSE }, { "skew", FAULT_NEMESIS_SKEW }, { "loss", FAULT_NEMESIS_LOSS },
 	{ "slow", FAULT_NEMESIS_SLOW }, { "links", FAULT_NEMESIS_LINKS }, { "all", FAULT_NEMESIS_ALL },
-	{ "kill", FAULT_NEMESIS_KILL }, { "disk", FAULT_NEMESIS_DISK }, { "damage", FAULT_NEMESIS_DAMAGE },
+	{ "kill", FAULT_NEMESIS_KILL }, { "disk", FAULT_NEMESIS_DISK }, { "damage", FAULT_NEMESIS_DAMAGE }, { "stall", FAULT_NEMESIS_STALL },
 };
 enum { KNOWN = sizeof(known) / sizeof(*known) };
 
@@ -341,7 +342,7 @@ int plan_nemesis(const char *text, unsigned *bits, struct plan_error *e)
 		if (plan_suggest(e, word, names))
 			return -1;
 		return plan_wrong(e, "'%.*s' is not a fault: must be partition, isolate, one-way, crash, crash-all, "
-				  "kill, pause, skew, loss, slow, links, disk, damage or all", SHOWN(word));
+				  "kill, pause, skew, loss, slow, links, disk, damage, stall or all", SHOWN(word));
 	}
 	return 0;
 }

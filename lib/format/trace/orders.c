@@ -21,6 +21,16 @@ static const char *name_of(const struct fault_order *o)
 	return o->kind == FAULT_ORDER_CRASH && !o->kills ? "power failure" : plan_type_of(o);
 }
 
+bool trace_is_stall(const struct trace_event *e)
+{
+	struct wire_value type;
+
+	if (e->kind != TRACE_TRIGGER)
+		return false;
+	wire_fields((const char *const[]){ "type", NULL }, e->fault, &type);
+	return wire_is(&type, "stall");
+}
+
 void trace_describe_trigger(struct buf *b, const struct trace_event *e)
 {
 	struct plan_error error;
@@ -30,6 +40,8 @@ void trace_describe_trigger(struct buf *b, const struct trace_event *e)
 		buf_puts(b, "fault on ");
 	else if (fault_is_single_error(&o))
 		buf_printf(b, "one %s on ", name_of(&o));
+	else if (o.kind == FAULT_ORDER_STALL)
+		buf_printf(b, "stall of %g ms on ", (double)o.stall_ns / 1e6);
 	else if (wire_text_is(e->node, o.nodes))
 		buf_printf(b, "%s on ", name_of(&o));
 	else

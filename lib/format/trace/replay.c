@@ -20,7 +20,7 @@ struct trace_replay {
 	uint64_t seed;
 	char version[VERSION_BYTES_MAX + 1];
 	char start[OPTION_BYTES];
-	bool chained, has_ready;
+	bool chained, has_ready, has_stalls;
 	uint64_t ready_ns;
 	struct trace_index messages;
 	char why[WHYS_MAX][TRACE_WHY_BYTES_MAX + 1];
@@ -198,6 +198,14 @@ static bool has_chain(const struct trace_event *header)
 	return length[strspn(length, "0")] != '\0';
 }
 
+static bool has_stalls(const struct trace_event *header)
+{
+	struct wire_value field;
+
+	wire_fields((const char *const[]){ "stalls", NULL }, header->json, &field);
+	return wire_true(&field);
+}
+
 static int read_event(struct reading *r)
 {
 	switch (r->ev->kind) {
@@ -206,6 +214,7 @@ static int read_event(struct reading *r)
 		if (!wire_string(&r->ev->version, r->replay->version, VERSION_BYTES_MAX))
 			*r->replay->version = '\0';
 		r->replay->chained = has_chain(r->ev);
+		r->replay->has_stalls = has_stalls(r->ev);
 		find_option(r->ev, "--start", r->replay->start);
 		return 0;
 	case TRACE_SEND:
@@ -276,6 +285,11 @@ const char *trace_replay_version(const struct trace_replay *replay)
 const char *trace_replay_start(const struct trace_replay *replay)
 {
 	return replay->start;
+}
+
+bool trace_replay_has_stalls(const struct trace_replay *replay)
+{
+	return replay->has_stalls;
 }
 
 bool trace_replay_has_ready(const struct trace_replay *replay)

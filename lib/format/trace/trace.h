@@ -65,6 +65,7 @@ struct trace;
 struct trace_header {
 	uint64_t seed;
 	bool lockstep;
+	bool stalls;                    /* the programs run so that their threads can stall */
 	const char *const *nodes;
 	size_t node_count;
 	char *const *command;           /* NULL at the end; NULL: none */
@@ -164,6 +165,8 @@ int trace_reader_why(const struct trace_reader *, char *why, size_t why_bytes);
 /* Parses the order of a FAULT, a TRIGGER or a DAMAGE.  Its time counts from the start of the run.  0, or -1 and error. */
 struct plan_error;
 int trace_parse_order(struct fault_order *, const struct trace_event *, uint64_t ready_ns, struct plan_error *);
+/* True for the trigger of a stall. */
+bool trace_is_stall(const struct trace_event *);
 /* Appends a text such as "power failure on n1 after unlink snapshot, before rename new to snapshot". */
 void trace_describe_trigger(struct buf *, const struct trace_event *);
 /* Appends a text such as "n1 'n1/log': a bit of byte 77 flipped". */
@@ -203,6 +206,8 @@ const char *trace_replay_version(const struct trace_replay *);
 const char *trace_replay_start(const struct trace_replay *);
 /* True if the run used --fault-chain and reached its `calm`, which marks the end of a workload's load. */
 bool trace_replay_chained(const struct trace_replay *);
+/* As in struct trace_header. */
+bool trace_replay_has_stalls(const struct trace_replay *);
 /* True if the trace has a `ready` event. */
 bool trace_replay_has_ready(const struct trace_replay *);
 /* Returns its faults as a plan, without those that end others by time.  Their times count from `ready`, if any. */

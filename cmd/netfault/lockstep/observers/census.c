@@ -133,11 +133,12 @@ static bool is_failed_flush_untested(const struct disks *disks)
 	return false;
 }
 
-void census_close(struct census *c, const struct disks *disks, const struct point_kinds *kinds)
+void census_close(struct census *c, const struct disks *disks, const struct point_kinds *kinds, uint64_t stalls)
 {
 	struct coverage *found = &failure_record()->coverage;
 
 	if (c->account && c->all->run->status == EXIT_DONE) {
+		found->counts.stalls = stalls;
 		found->counts.disk_exits = disks->excused_exits;
 		find_silent_node(c, found);
 		if (is_failed_flush_untested(disks))

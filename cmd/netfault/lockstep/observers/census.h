@@ -30,7 +30,7 @@ void census_faults(struct census *, const struct fault_out *);
 /* Call for each packet that reaches a host. */
 void census_packet(struct census *, const struct router_end *from, const struct router_end *to, const char *line, size_t len);
 /* Call after all hosts have ended.  If the run has passed, adds to the coverage in the failure record. */
-void census_close(struct census *, const struct disks *, const struct point_kinds *);
+void census_close(struct census *, const struct disks *, const struct point_kinds *, uint64_t stalls);
 /* Call after the history was closed, and before a judge can change it. */
 void census_read_history(const struct run *);
 

@@ -16,12 +16,9 @@ static struct host_calls *calls_of(const struct crash_points *points, const stru
 
 static void add_trigger(struct crash_points *points, const struct fault_order *given, const struct net_place *place)
 {
-	const struct fault_stream draws = fault_stream(points->network->seed, "trigger", "", 0, "", 0);
 	struct fault_order o = *given;
 
-	o.nodes = fault_names_drawn(points->network->traffic->net, given, (struct fault_stream){ fault_bits(draws, given->line) });
-	if (!o.nodes)
-		die_of_memory(strlen(given->nodes));
+	o.nodes = triggers_resolve_nodes(points->network->traffic->net, points->network->seed, given);
 	if (!o.for_ns && !fault_is_single_error(&o))
 		o.for_ns = points->run->options->faults.model.heal_after_ns;
 	triggers_add(&points->triggers, &o, place);
@@ -31,8 +28,8 @@ void crash_points_open(struct crash_points *points, struct disks *disks, struct 
 {
 	struct cluster *cluster = disks->all->cluster;
 	const struct net_options *o = cluster->run->options;
-	size_t count = o->faults.model.order_count;
-	const struct fault_order *orders = o->faults.replayed ? trace_replay_orders(o->faults.replayed, &count) : o->faults.model.orders;
+	size_t count;
+	const struct fault_order *orders = net_orders(o, &count);
 
 	*points = (struct crash_points){
 		.run = cluster->run, .network = &cluster->network, .faults = &cluster->faults, .disks = disks, .census = census,
@@ -48,18 +45,18 @@ void crash_points_open(struct crash_points *points, struct disks *disks, struct 
 	};
 	aim_open(&points->aim, points->nodes, o->virtual_time.ready);
 	for (size_t i = 0; i < count; i++)
-		if (orders[i].trigger.call)
+		if (orders[i].trigger.call && orders[i].kind != FAULT_ORDER_STALL)
 			add_trigger(points, &orders[i], o->faults.replayed ? NULL : &o->faults.place[i]);
 }
 
-static void warn_of_trigger(struct crash_points *points, const struct trigger *t)
+static void warn_of_trigger(struct crash_points *points, const struct triggers *all, const struct trigger *t)
 {
 	const struct fault_trigger *wanted = &t->order.trigger;
 	const char *file = t->place ? t->place->file : points->run->options->faults.replay;
 	const char *why = "its call was still in progress";
 	uint64_t most = 0;
 
-	for (size_t i = 0; i < points->nodes; i++)
+	for (size_t i = 0; i < all->node_count; i++)
 		most = later(most, t->matches[i]);
 	if (most <= wanted->skipped)
 		why = scratch_text("it needs %ju matching call%s, and saw %ju", (uintmax_t)wanted->skipped + 1, wanted->skipped ? "s" : "",
@@ -69,14 +66,13 @@ static void warn_of_trigger(struct crash_points *points, const struct trigger *t
 						    *wanted->file ? " " : "", wanted->file, why));
 }
 
-void crash_points_warn(struct crash_points *points)
+void crash_points_warn(struct crash_points *points, const struct triggers *all)
 {
-	const struct triggers *all = &points->triggers;
 	size_t count = 0;
 
 	for (size_t i = 0; i < all->count; i++)
 		if (all->trigger[i].order.line && count++ < WARNINGS_MAX)
-			warn_of_trigger(points, &all->trigger[i]);
+			warn_of_trigger(points, all, &all->trigger[i]);
 	if (count > WARNINGS_MAX)
 		run_warn_untested(points->run, scratch_text("%zu triggers in all never fired", count));
 }

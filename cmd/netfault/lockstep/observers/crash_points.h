@@ -35,8 +35,8 @@ void crash_points_fire(struct crash_points *, const struct process *);
 /* Call when the host's processes have ended. */
 void crash_points_exited(struct crash_points *, const struct process *);
 void crash_points_power_cut(struct crash_points *, const struct process *);
-/* Warns of the triggers of a plan that have not fired. */
-void crash_points_warn(struct crash_points *);
+/* Warns of those triggers, its own or others, that come from a plan and have not fired. */
+void crash_points_warn(struct crash_points *, const struct triggers *);
 void crash_points_close(struct crash_points *);
 
 #endif

@@ -8,12 +8,14 @@
 
 #include "cmd/netfault/lockstep/observers/crash_points.h"
 #include "cmd/netfault/lockstep/observers/spin.h"
+#include "cmd/netfault/lockstep/observers/stalls.h"
 
 struct observers {
 	struct disks disks;
 	struct spins spins;
 	struct census census;
 	struct crash_points points;
+	struct stalls stalls;
 };
 
 /* Call after all processes are registered. */
@@ -24,6 +26,9 @@ void observers_started(struct observers *, const struct process *);
 /* Call around each turn.  `turn` is NULL if the process has not become idle. */
 void observers_before_turn(struct observers *, const struct process *);
 void observers_after_turn(struct observers *, const struct process *, const struct spin_turn *turn);
+struct call_verdict observers_judge_call(struct observers *, const struct process *, const struct call_report *);
+/* Warns of the triggers of a plan that have not fired. */
+void observers_warn(struct observers *);
 /* Call between process_reap and process_close. */
 void observers_reaped(struct observers *, struct process *, int status);
 

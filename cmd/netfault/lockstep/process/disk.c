@@ -28,8 +28,8 @@ void disks_close(struct disks *disks)
 
 bool disk_needs_journal(const struct net_options *o)
 {
-	size_t count = o->faults.model.order_count;
-	const struct fault_order *orders = o->faults.replayed ? trace_replay_orders(o->faults.replayed, &count) : o->faults.model.orders;
+	size_t count;
+	const struct fault_order *orders = net_orders(o, &count);
 
 	for (size_t i = 0; i < count; i++)
 		if (orders[i].kind == FAULT_ORDER_DISK)
@@ -129,7 +129,7 @@ const char *disk_relative_path(struct disks *disks, const char *path)
 	if (!inside)
 		inside = path_below(path, disks->real_directory);
 	/* Without namespaces, the home of a host is the scratch directory itself. */
-	if (!inside && all->run->options->virtual_time.hosts)
+	if (!inside && (all->run->options->virtual_time.hosts || all->directory))
 		inside = path_below(path, scratch_root());
 	return inside ? inside : path;
 }

@@ -133,9 +133,9 @@ static void fill_environment(char **word, const struct process *p)
 	if (p->run->options->trial.strict)
 		*word++ = scratch_text("FAULTLINE_STRICT=1");
 	if (o->simtime || p->journal)
-		*word++ = scratch_text(VIRTUAL_ENV "=%d:%ju:%ju:%ju", o->simtime ? TALK_FD : -1,
+		*word++ = scratch_text(VIRTUAL_ENV "=%d:%ju:%ju:%ju%s", o->simtime ? TALK_FD : -1,
 				       (uintmax_t)fault_bits(draws, p->starts), (uintmax_t)o->look_ns,
-				       (uintmax_t)start_unix_ns);
+				       (uintmax_t)start_unix_ns, net_has_stalls(p->run->options) ? ":1" : "");
 	if (all->inodes)
 		*word++ = scratch_text(INODES_ENV "=%d", inodes_descriptor(all->inodes));
 	for (size_t i = 0; root && i < all->count; i++)

@@ -304,7 +304,7 @@ static ssize_t receive_idle(struct turn *t, struct virtual_idle *idle, int flags
 	ssize_t got;
 
 	while ((got = recv(p->pipes.talk, &message, sizeof(message), flags)) > (ssize_t)sizeof(*idle)) {
-		const struct call_verdict verdict = crash_points_judge(&t->turns->observers->points, p, &message.call);
+		const struct call_verdict verdict = observers_judge_call(t->turns->observers, p, &message.call);
 
 		(void)!send(p->pipes.talk, &verdict, sizeof(verdict), MSG_NOSIGNAL);
 	}
@@ -349,6 +349,7 @@ static bool turn_by_socket(struct turn *t, const char *line, size_t len)
 		.bytes = t->kills ? VIRTUAL_KILL : t->unannounced + (line ? len + 1 : 0),
 		.step_ns = p->time.step_ns, .paused = p->paused, .disk = observers_disk(t->turns->observers, p)->fault,
 		.watched = crash_points_watched(&t->turns->observers->points, p), .hold = hold_of(t), .fatal = fatal_exits(t),
+		.may_stall = stalls_are_watching(&t->turns->observers->stalls, p),
 	};
 	struct virtual_idle idle;
 	const unsigned began = signals_ticks();
