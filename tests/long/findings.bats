@@ -19,13 +19,17 @@ symptom() {
 	esac
 }
 
+version_of() {
+	if [[ $1 == */beanstalkd ]]; then "$1" -v; else "$1" --version; fi
+}
+
 # is_installed COMMAND VERSION: the last path in the command is the server, or its directory.  Redis is in PATH.
 is_installed() {
 	local path server
 	# shellcheck disable=SC2016
 	path=$(grep -oE '(\$R|/usr)/[^ ]*' <<<"$1" | tail -n 1)
-	for server in "${path/\$R/$R}"{,/etcd,/postgres,/mariadbd} "$(command -v redis-server)"; do
-		[[ -f $server && $("$server" --version) == *"$2"* ]] && return
+	for server in "${path/\$R/$R}"{,/etcd,/postgres,/mariadbd,/beanstalkd} "$(command -v redis-server)"; do
+		[[ -f $server && $(version_of "$server") == *"$2"* ]] && return
 	done
 	return 1
 }
@@ -67,6 +71,15 @@ finds() {
 	done < <(grep '^| .* | `' "$top/man/guide/findings.md")
 	((${#missed[@]} == 0)) || fail "$(printf '%s\n' "${missed[@]}")"
 	((count)) || skip 'none of the releases is installed'
+}
+
+@test "beanstalkd loses a job in a crash between the unlink of a log and the next write" {
+	[[ -x /usr/bin/beanstalkd && $(version_of /usr/bin/beanstalkd) == *1.12 ]] || skip 'beanstalkd 1.12 is not installed'
+	for seed in {1..60}; do
+		run "$top/tests/bench/published/beanstalkd" compaction /usr/bin --seeds "$seed" --shrink 0s --keep found
+		[[ $output != *'lost write'*'after unlink n1/binlog.'+([0-9])', before write n1/binlog.'* ]] || return 0
+	done
+	fail 'no seed has lost a job at that crash point'
 }
 
 @test "three hosts pass 100 seeds of damage with both protocols, and every node serves again" {
