@@ -63,6 +63,10 @@ faultline_help() {
 
 	  faultline hosts-damage etcd | nats-server | raft-node | paxos-node
 
+	Several processes on one SQLite database in WAL mode:
+
+	  faultline hosts-sqlite [SQLITE]
+
 	Clusters made of standard tools (see faultline-examples(7)):
 
 	  faultline pipes-fifo | pipes-socat | pipes-shards
