@@ -19,7 +19,7 @@ make_other_library() {
 
 @test "hosts-sqlite tests the library that LD_LIBRARY_PATH selects" {
 	make_other_library
-	LD_LIBRARY_PATH="$PWD/other lib" run -0 recipe /usr/bin/sqlite3 --seed 1 --keep kept
+	LD_LIBRARY_PATH="$PWD/other lib" run -0 recipe /usr/bin/sqlite3 --seed 1 --calm 0s --keep kept
 	assert_line 'ready: SQLite 3.99.9'
 	assert_line --regexp '^linearizable: [0-9]{3} operations'
 }
@@ -30,7 +30,7 @@ make_other_library() {
 	sqlite3 -cmd '.timeout 5000' db 'create table spare (n); pragma writable_schema = on; delete from sqlite_master where name = "spare"'
 	.
 	chmod +x damage
-	run -1 recipe --seeds 1 --shrink 0s --client c2=./damage
+	run -1 recipe --seeds 1 --calm 0s --shrink 0s --client c2=./damage
 	assert_line --regexp '^seed 1 fails: .*the database is corrupt: .*[Pp]age [0-9]+'
 }
 
