@@ -26,6 +26,15 @@ all_pass() {
 	all_pass incorrect 20
 }
 
-@test "every fixed twin passes" {
-	all_pass correct 20
+@test "every fixed twin passes under stalls" {
+	all_pass correct 100 --nemesis stall
+}
+
+@test "stalls expose every race" {
+	local race
+	for race in $("$search"); do
+		echo "$race"
+		run -1 --separate-stderr "$search" "$race" incorrect --nemesis stall --seeds 1-1000 --shrink 0s --keep "$race"
+		assert_line --regexp '^seed [0-9]+ fails: '
+	done
 }

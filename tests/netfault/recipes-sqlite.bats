@@ -58,3 +58,10 @@ make_other_library() {
 	assert_output fail
 	adapter check
 }
+
+# bats test_tags=long
+@test "hosts-sqlite finds the WAL-reset bug of SQLite 3.40.1" {
+	[[ $(/usr/bin/sqlite3 --version) == '3.40.1 '* ]] || skip 'SQLite 3.40.1 is not installed'
+	run -1 recipe /usr/bin/sqlite3 --shrink 0s
+	assert_line --regexp '^seed [0-9]+ fails: .*(lost write|stale read|the database is corrupt)'
+}
