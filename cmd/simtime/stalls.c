@@ -1,6 +1,7 @@
 /* stalls: see stalls.h. */
 #include "cmd/simtime/stalls.h"
 #include "cmd/simtime/files/names.h"
+#include "cmd/simtime/kit/config.h"
 #include "cmd/simtime/scheduler/scheduler.h"
 #include "lib/base/path.h"
 
@@ -82,6 +83,8 @@ static void describe_descriptor(const struct thread *t, int fd, char *path)
 		procfs_readlink(path, PATH_MAX, descriptor_path(t, fd).text);
 	else if (names[kind])
 		strcpy(path, names[kind]);
+	else if (kind == KIND_OTHER && descriptor_special(t, fd) == SPECIAL_EVENTFD)
+		strcpy(path, "<eventfd>");
 }
 
 static void describe_path(const struct thread *t, uint64_t dir, uint64_t at, char *path)
@@ -166,6 +169,9 @@ static enum fault_call type_of(const struct thread *t, const struct call *c, con
 
 static struct call_verdict send_report(enum fault_moment moment, uint64_t id, const char *end)
 {
+	/* After a signal from outside, netfault no longer replies. */
+	if (!sim.netfault)
+		return (struct call_verdict){ 0 };
 	report.id = id;
 	report.now_ns = sched.now_ns;
 	report.moment = moment;

@@ -7,43 +7,52 @@
 #include <math.h>
 #include <stdlib.h>
 
+#define CHOOSE(array, stream, n) ((array)[fault_below(stream, n, sizeof(array) / sizeof(*(array)))])
+
 enum { CHANCE, MOMENT, LENGTH };        /* the random numbers of a call */
-enum { FOCUS = 1, LOAD, LONGEST };      /* those of a style */
+enum { FOCUS, FIRST_KIND, LOAD, LONGEST };      /* those of a style */
 
 enum {
-	THREADS = 256,                  /* further threads share a place with earlier ones */
-	DIRECTORIES = 4096,             /* likewise */
+	DIRECTORIES = 4096,             /* further directories share a place with earlier ones */
 	STALLS_PER_RUN = 4000,          /* at most about that many, if the end of the run is known */
+	REPEATS = 8,                    /* a kind with fewer calls probably belongs to the program's start */
 	CHANGES = 1 << FAULT_CALL_WRITE | 1 << FAULT_CALL_CREATE | 1 << FAULT_CALL_RENAME | 1 << FAULT_CALL_UNLINK |
 		  1 << FAULT_CALL_TRUNCATE | 1 << FAULT_CALL_LOCK,
 };
 
-static const double CHANCE_MAX = 0.5;
-static const uint64_t MS = 1000000, GRAIN_NS = 100000, SPACING_NS_MIN = 5000000, FIRST_NS_MAX = 100000000;
+static const double CHANCE_MAX = 0.5, SPACING_NS_MIN = 5e6;
+static const uint64_t MS = 1000000, GRAIN_NS = 100000, FIRST_NS_MAX = 100000000;
 
 struct stall_aim {
 	const struct fault_order *lasting;
-	struct fault_stream style, draws;
-	uint64_t focus;                 /* one in so many types of call and files is chosen */
+	struct fault_stream draws;
+
+	/* The style */
+	uint64_t focus, first_kind;     /* every focus-th kind is chosen, in the order of their first calls */
 	uint64_t longest_ns;
-	double spacing_ns;              /* the mean time between two stalls */
-	uint64_t calls, stalled_ns;     /* so far */
+	double spacing_ns;              /* the mean time from one stall to the next */
+
+	/* So far */
+	uint64_t calls;
+	uint64_t chosen_kinds, repeated_kinds;
+	uint64_t stalled_ns, stalled_until_ns;  /* the time in which any thread has stalled, and its end */
 	struct point_kinds kinds;
-	const struct point_kind *previous[THREADS];
 	bool has_changed[DIRECTORIES];
 };
 
 struct stall_aim *stall_aim_new(const struct fault_order *lasting, uint64_t seed, uint64_t end_ns)
 {
-	static const uint64_t longest_ms[] = { 2, 5, 10, 20, 50, 100, 250, 1000 };
+	static const uint64_t focuses[] = { 1, 2, 3, 5 }, longest_ms[] = { 1, 3, 5, 10, 10, 20, 20, 30, 50, 100, 300, 1000 };
+	static const double loads[] = { 0.5, 1, 2, 2 };
+	const struct fault_stream style = fault_stream(seed, "stall", "", 0, "", 0);
 	struct stall_aim *a = must_calloc(1, sizeof(*a));
 
 	a->lasting = lasting;
-	a->style = fault_stream(seed, "stall", "", 0, "", 0);
 	a->draws = (struct fault_stream){ fault_bits(fault_stream(seed, "stalls", "", 0, "", 0), lasting->line) };
-	a->focus = lasting->trigger.call == FAULT_CALL_ANY && !*lasting->trigger.file ? 1U << fault_below(a->style, FOCUS, 4) : 1;
-	a->longest_ns = lasting->stall_ns ? lasting->stall_ns : longest_ms[fault_below(a->style, LONGEST, 8)] * MS;
-	a->spacing_ns = (double)later(a->longest_ns, SPACING_NS_MIN) * (double)(1U << fault_below(a->style, LOAD, 3));
+	a->focus = lasting->trigger.call == FAULT_CALL_ANY && !*lasting->trigger.file ? CHOOSE(focuses, style, FOCUS) : 1;
+	a->first_kind = fault_below(style, FIRST_KIND, a->focus);
+	a->longest_ns = lasting->stall_ns ? lasting->stall_ns : CHOOSE(longest_ms, style, LONGEST) * MS;
+	a->spacing_ns = fmax(SPACING_NS_MIN, (double)a->longest_ns / CHOOSE(loads, style, LOAD));
 	if (end_ns != FAULT_NEVER)
 		a->spacing_ns = fmax(a->spacing_ns, (double)end_ns / STALLS_PER_RUN);
 	return a;
@@ -70,11 +79,19 @@ static bool can_race(struct stall_aim *a, const struct file_call *c)
 	return *has_changed;
 }
 
-static double chance_of(const struct stall_aim *a, const struct point_kind *kind, uint64_t elapsed_ns)
+/* Counts the call, and returns its chance. */
+static double count_call(struct stall_aim *a, const struct file_call *c, uint64_t elapsed_ns)
 {
-	const double kinds = fmax(1, (double)a->kinds.hashes.count / (double)a->focus), count = (double)kind->count;
-	const double early = 2 / kinds / (count * count), steady = (double)elapsed_ns / count / a->spacing_ns / kinds;
+	const struct point_kind *kind = kinds_count(&a->kinds, c, NULL);
+	const double count = (double)kind->count;
+	double early, steady;
 
+	if ((uint64_t)(kind - a->kinds.kind) % a->focus != a->first_kind)
+		return 0;
+	a->chosen_kinds += kind->count == 1;
+	a->repeated_kinds += kind->count == REPEATS;
+	early = 2 / (double)a->chosen_kinds / (count * count);
+	steady = (double)elapsed_ns / count / a->spacing_ns / (double)later(1, a->repeated_kinds);
 	return fmin(CHANCE_MAX, early + steady);
 }
 
@@ -83,30 +100,39 @@ static uint64_t choose_length(const struct stall_aim *a, const struct file_call 
 {
 	const uint64_t longest_ns = earlier(a->longest_ns, FIRST_NS_MAX + c->at_ns / 4);
 
-	return a->lasting->stall_ns ? a->lasting->stall_ns : (longest_ns - fault_below(s, LENGTH, longest_ns * 3 / 4)) / GRAIN_NS * GRAIN_NS;
+	if (a->lasting->stall_ns)
+		return a->lasting->stall_ns;
+	return (longest_ns - fault_below(s, LENGTH, longest_ns * 3 / 4)) / GRAIN_NS * GRAIN_NS;
+}
+
+/* Returns false if the threads have stalled for too long. */
+static bool spend(struct stall_aim *a, const struct fault_order *o, uint64_t elapsed_ns)
+{
+	const uint64_t from_ns = later(o->at_ns, a->stalled_until_ns), until_ns = later(o->at_ns + o->stall_ns, from_ns);
+
+	if (a->stalled_ns > elapsed_ns / 2 + o->stall_ns)
+		return false;
+	a->stalled_ns += until_ns - from_ns;
+	a->stalled_until_ns = until_ns;
+	return true;
 }
 
 bool stall_aim_choose(struct stall_aim *a, const struct file_call *c, struct fault_order *o)
 {
 	const struct fault_trigger *wanted = &a->lasting->trigger;
-	const struct point_kind **previous = &a->previous[(size_t)c->caller->thread % THREADS], *kind;
 	const uint64_t elapsed_ns = c->at_ns - a->lasting->at_ns;
 	struct fault_stream s;
 
 	if (!can_race(a, c))
 		return false;
 	s = (struct fault_stream){ fault_bits(a->draws, a->calls++) };
-	kind = *previous = kinds_count(&a->kinds, c, *previous);
-	if (fault_below(a->style, kind->call_hash, a->focus) || fault_unit(s, CHANCE) >= chance_of(a, kind, elapsed_ns))
+	if (fault_unit(s, CHANCE) >= count_call(a, c, elapsed_ns))
 		return false;
 	*o = (struct fault_order){ .kind = FAULT_ORDER_STALL, .at_ns = c->at_ns, .stall_ns = choose_length(a, c, s) };
-	if (a->stalled_ns > elapsed_ns / 2 + o->stall_ns)
-		return false;
-	a->stalled_ns += o->stall_ns;
 	o->trigger.call = c->type;
 	o->trigger.moment = wanted->moment;
 	if (wanted->call == FAULT_CALL_ANY && fault_below(s, MOMENT, 2))
 		o->trigger.moment = FAULT_AFTER;
 	kinds_pattern(o->trigger.file, c->path);
-	return true;
+	return spend(a, o, elapsed_ns);
 }

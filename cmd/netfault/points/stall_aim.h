@@ -1,11 +1,11 @@
 /*
  * stall_aim: chooses the calls at which threads stall, for the nemesis or for one lasting stall of a plan.
  *
- * Each seed has its own style: a focus on some types of call and files, a length, and the fraction of the time that the
- * stalls take.  As in aim.h, the first calls of a kind (kinds.h) have a high chance, and all kinds get the same number of stalls
- * per second.  So a rare call is not hidden by frequent ones.
+ * A kind is a type of call with the pattern of its file (kinds.h).  Each seed has its own style: a subset of the kinds, a length
+ * and a rate.  As in aim.h, the first calls of a kind have a high chance, and all kinds get the same number of stalls per second.
+ * So frequent calls do not hide a rare one.
  *
- * Invariant: the stalls add up to at most half of the elapsed time, plus two stalls.  So a program keeps making progress.
+ * In about half of the time, no thread stalls.  So a program still makes progress if each stall blocks all its threads.
  */
 #ifndef POINTS_STALL_AIM_H
 #define POINTS_STALL_AIM_H
