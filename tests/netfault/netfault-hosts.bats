@@ -44,8 +44,8 @@ messages() {
 	plan '1s crash "node":"*","for":"1s"'
 	run -0 hosts -n 3 --plan plan --client 'c1=date +client=%s%N >&2; sleep 3' -- sh -c 'date +node=%s%N >&2; exec sleep 9'
 	assert_equal "$(grep -oE 'node=170000000[02]000[0-9]{6}$' <<<"$output" | sort -u | wc -l)" 6
-	run -0 hosts -n 3 --client 'c1=date +%N:client >&2' -- sh -c 'date "+%N:$(uname -n)" >&2; exec sleep 9'
-	assert_equal "$(grep -oE '[0-9]{9}:.*' <<<"$output" | sort | cut -d: -f2 | xargs)" 'n1 n2 n3 client'
+	run -0 hosts -n 3 --client 'c1=sh -c "date +at=%N >&2"' -- sh -c 'date +at=%N >&2; exec sleep 9'
+	assert_equal "$(grep at= <<<"$output" | sort -t= -k2 | cut -d: -f1 | xargs)" 'n1 n2 n3 c1'
 }
 
 @test "options for JSON nodes or real time are refused with --hosts" {

@@ -161,9 +161,9 @@ struct extent items_read_trace(struct items *, const char *path);
 void items_add_late_ends(struct items *, const struct net_setup *, struct extent *);
 /* Moves the options that only cause faults from a copy of a recipe to the items, which point into the original. */
 void items_move_options(struct items *, struct recipe *copy, const struct recipe *original);
+/* Adds a copy of the order. */
+void items_add_fault(struct items *, const struct fault_order *);
 void items_add_requests(struct items *, uint64_t count);
-/* Replaces the single stalls with lasting ones at the same calls, which also find their moment in other seeds. */
-void items_generalize_stalls(struct items *, const struct net_options *);
 /* Returns a copy of the recipe with the remaining items. */
 struct recipe items_put(const struct items *, const struct recipe *);
 

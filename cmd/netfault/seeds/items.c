@@ -13,6 +13,12 @@ static struct item *add(struct items *all, enum item_kind kind)
 	return &all->item[all->count++];
 }
 
+void items_add_fault(struct items *all, const struct fault_order *o)
+{
+	if (!fault_order_copy(&add(all, ITEM_FAULT)->fault, o))
+		die_of_memory(sizeof(*o));
+}
+
 void items_release(struct items *all)
 {
 	for (size_t i = 0; i < all->count; i++)
@@ -177,8 +183,7 @@ void items_add_late_ends(struct items *all, const struct net_setup *net, struct 
 		if (o->kind == FAULT_ORDER_CALM && !extent->calm_ns) {
 			extent->calm_ns = o->at_ns;
 		} else if (!is_absorbed(all, o, o->at_ns)) {
-			if (!fault_order_copy(&add(all, ITEM_FAULT)->fault, o))
-				die_of_memory(sizeof(*o));
+			items_add_fault(all, o);
 			if (!heals_option(o) && !items_ends_fault(all, all->count - 1))
 				fault_order_release(&all->item[--all->count].fault);
 		}
@@ -203,41 +208,6 @@ void items_add_requests(struct items *all, uint64_t count)
 {
 	for (uint64_t i = 1; i <= count; i++)
 		add(all, ITEM_REQUEST)->number = i;
-}
-
-/* --- Stalls --- */
-
-static bool is_same_stall(const struct fault_order *a, const struct fault_order *b)
-{
-	return a->kind == FAULT_ORDER_STALL && a->trigger.call == b->trigger.call && a->trigger.moment == b->trigger.moment &&
-	       !strcmp(a->trigger.file, b->trigger.file) && !strcmp(a->nodes, b->nodes);
-}
-
-/* Another seed may have another leader, so the stall of a node applies to all nodes. */
-static void generalize(struct fault_order *stall, const struct net_options *o)
-{
-	static const uint64_t YEAR_NS = UINT64_C(8760) * 3600 * 1000000000;
-
-	stall->at_ns = 0;
-	stall->for_ns = YEAR_NS;
-	stall->trigger.skipped = 0;
-	for (size_t i = 0; i < o->topology.nodes; i++)
-		if (!strcmp(stall->nodes, o->topology.node[i].name))
-			strcpy(stall->nodes, "*");
-}
-
-void items_generalize_stalls(struct items *all, const struct net_options *o)
-{
-	for (struct item *item = all->item; item < all->item + all->count; item++) {
-		if (item->off || item->fault.kind != FAULT_ORDER_STALL)
-			continue;
-		generalize(&item->fault, o);
-		for (struct item *earlier = all->item; earlier < item && !item->off; earlier++) {
-			item->off = !earlier->off && is_same_stall(&earlier->fault, &item->fault);
-			if (item->off)
-				earlier->fault.stall_ns = later(earlier->fault.stall_ns, item->fault.stall_ns);
-		}
-	}
 }
 
 /* --- Into a recipe --- */

@@ -341,6 +341,7 @@ static void reduce(struct shrinker *s)
 	if (source != FAILURE_GAP)
 		drop_strict(s);
 	s->whole = recipe_copy(&s->base);
+	shrinker_reduce_stalls(s);
 	if (recipe_find(&s->base, "hosts")) {
 		reduce_hosts(s);
 		return;
@@ -386,7 +387,7 @@ static struct regression try_other_seeds(struct shrinker *s, const struct recipe
 
 	while (faults.count && faults.item[faults.count - 1].kind == ITEM_REQUEST)
 		faults.count--;
-	items_generalize_stalls(&faults, o);
+	shrinker_generalize_stalls(s, o);
 	found = regression_find(s->pool, items_put(&faults, &s->whole), s->verdict);
 	if (found.failed || shrinker_is_over(s))
 		return found;

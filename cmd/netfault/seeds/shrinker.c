@@ -15,7 +15,7 @@ static bool lacks_earlier_write(const struct verdict *v)
 	return v->failure.source == FAILURE_GAP && strstr(v->failure.coverage.chance_gaps, GAP_NO_EARLIER_WRITE);
 }
 
-static bool is_same(void *what, uint64_t i, const struct verdict *v)
+bool shrinker_is_same(void *what, uint64_t i, const struct verdict *v)
 {
 	struct shrinker *s = what;
 	bool same = verdict_same(v, s->verdict) && (!lacks_earlier_write(v) || lacks_earlier_write(s->verdict));
@@ -41,7 +41,7 @@ static bool refutes(void *what, uint64_t i, const struct verdict *v)
 	const struct claim *c = what;
 
 	if (c->run[i] == c->fails)
-		return !is_same(c->s, i, v);
+		return !shrinker_is_same(c->s, i, v);
 	return v->status != EXIT_DONE;
 }
 
@@ -106,7 +106,7 @@ static bool drop_pieces(struct shrinker *s, size_t size, bool requests)
 
 		if (requests && items_left(&s->items, ITEM_REQUEST) <= size)
 			break;
-		found = pool_first(s->pool, left, without_piece, is_same, s, NULL);
+		found = pool_first(s->pool, left, without_piece, shrinker_is_same, s, NULL);
 		s->skipped += found;
 		if (found == left)
 			break;
@@ -171,7 +171,7 @@ void shrinker_isolate_trigger(struct shrinker *s)
 	s->live = must_calloc(s->items.count + 1, sizeof(*s->live));
 	list_triggers(s);
 	runs = s->live_count * EARLY_CALLS;
-	found = runs ? pool_first(s->pool, runs, with_early_trigger, is_same, s, NULL) : runs;
+	found = runs ? pool_first(s->pool, runs, with_early_trigger, shrinker_is_same, s, NULL) : runs;
 	if (found < runs) {
 		const struct item item = early_trigger(s, found);
 

@@ -24,6 +24,8 @@ struct shrinker {
 };
 
 bool shrinker_is_over(const struct shrinker *);
+/* A pool_is for a shrinker: true if a run fails as the original did. */
+bool shrinker_is_same(void *shrinker, uint64_t run, const struct verdict *);
 /* True if one recipe, with the items, fails as the original run did, and the other passes.  Either may be NULL. */
 bool shrinker_holds(struct shrinker *, const struct recipe *fails, const struct recipe *passes);
 
@@ -31,5 +33,11 @@ bool shrinker_holds(struct shrinker *, const struct recipe *fails, const struct 
 bool shrinker_drop_items(struct shrinker *, bool requests);
 void shrinker_isolate_trigger(struct shrinker *);
 void shrinker_generalize_file(struct shrinker *, struct fault_file_damage *);
+
+/* --- stalls.c --- */
+
+void shrinker_reduce_stalls(struct shrinker *);
+/* Replaces the stalls with lasting ones at the same kinds of call, which find the race in other seeds too. */
+void shrinker_generalize_stalls(struct shrinker *, const struct net_options *);
 
 #endif
