@@ -57,7 +57,7 @@ int plan_trigger_field(struct fault_order *o, const char *name, struct wire_text
 
 static int check_stall(const struct fault_order *o, struct plan_error *e)
 {
-	if (o->trigger.call != FAULT_CALL_ANY && !o->stall_ns)
+	if (o->trigger.call && o->trigger.call != FAULT_CALL_ANY && !o->stall_ns)
 		return plan_wrong(e, "delay is missing: the time for which the thread stalls, as \"20ms\"");
 	if (o->trigger.skipped && !fault_is_single_stall(o))
 		return plan_wrong(e, "nth selects a single call: it needs before or after, and excludes for");
