@@ -2,8 +2,9 @@
  * clone: copies a directory with the journal in it, so that a crash can be applied to the copy while the program continues.
  *
  * The journal identifies files by inode number and path, so both are translated.  Every path of the new journal is in the copy.
+ * The records that no longer matter are left out.
  */
-#include "lib/format/unsynced/inside.h"
+#include "lib/format/unsynced/prune.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"
 #include "lib/base/walk.h"
@@ -224,14 +225,20 @@ static void put_path(struct buf *out, const struct clone *c, const char *path)
 	buf_putc(out, '\0');
 }
 
-static void put_record(struct buf *out, const struct clone *c, const struct record *original)
+static void put_record(struct buf *out, const struct clone *c, const struct pruned *p)
 {
+	const struct record *original = p->r;
 	const char *text = record_text(original);
 	const size_t start = out->len;
 	struct record r = *original;
 
 	buf_add(out, &r, sizeof(r));
 	r.ino = translate_inode(c, r.ino);
+	/* The dropped writes must not look like those of another node. */
+	if (r.kind == RECORD_MADE && p->precedes_dropped)
+		r.span = OFFSET_MAX;
+	if (p->tick == TICK_SAME)
+		r.flags |= CHANGE_SAME_TICK;
 	if (record_has_paths(&r)) {
 		r.dir = translate_inode(c, r.dir);
 		r.to_dir = translate_inode(c, r.to_dir);
@@ -261,6 +268,25 @@ static int write_journal(const struct clone *c, const char *name, struct buf *by
 }
 
 /* The records of other file systems are left out, because their flushes do not affect this one. */
+static void put_records(struct buf *out, const struct clone *c, const struct record *first, const struct record *end, bool prunes)
+{
+	struct pruned *all = NULL;
+	size_t count = 0, room = 0;
+
+	for (const struct record *r = first; r < end; r = record_next(r)) {
+		if (r->dev != c->dev && r->kind != RECORD_ALL && translate_inode(c, r->ino) & NOT_COPIED)
+			continue;
+		MUST_RESERVE(all, room, count + 1);
+		all[count++] = (struct pruned){ .r = r };
+	}
+	if (prunes)
+		prune_records(all, count);
+	for (size_t i = 0; i < count; i++)
+		if (!all[i].is_dropped)
+			put_record(out, c, &all[i]);
+	free(all);
+}
+
 static int copy_journal(struct clone *c, const char *name)
 {
 	struct journal_head *original = journal_map(c->journal, 0), head;
@@ -275,9 +301,9 @@ static int copy_journal(struct clone *c, const char *name)
 	end = (const void *)((const char *)first + head.tail);
 	copy_elsewhere(c, first, end);
 	buf_add(&out, &head, sizeof(head));
-	for (const struct record *r = first; r < end; r = record_next(r))
-		if (r->dev == c->dev || r->kind == RECORD_ALL || !(translate_inode(c, r->ino) & NOT_COPIED))
-			put_record(&out, c, r);
+	/* A seed must have the same outcome in a clone of the clone. */
+	put_records(&out, c, first, end, !head.is_pruned);
+	head.is_pruned = true;
 	journal_unmap(original);
 	head.tail = out.len - sizeof(head);
 	memcpy(out.at, &head, sizeof(head));

@@ -22,8 +22,6 @@
 #define WRITEBACK_NS UINT64_C(35000000000)
 /* The longest time that a write to the disk takes. */
 #define TRANSFER_NS UINT64_C(100000000)
-/* Writes within one tick of the kernel's clock can have the same modification time. */
-#define TICK_NS UINT64_C(10000000)
 
 enum { EXTRA_WRITEBACKS_MAX = 3 };
 
@@ -157,11 +155,10 @@ static void on_change(struct replay *x, struct replayed *f, const struct entry *
 		pages_cut(&f->inode, e);
 	else
 		pages_write(&f->inode, e);
-	/* An image is not a call. */
-	if (r->kind == RECORD_DATA ? r->flags & DATA_IMAGE : r->span == OFFSET_MAX)
+	if (!record_sets_time(r))
 		return;
 	/* A new modification time makes fsync commit. */
-	if (x->now_ns >= f->modified_ns + TICK_NS || crash_choose(x->c, MIX, 0, 1))
+	if ((x->now_ns >= f->modified_ns + TICK_NS && !(r->flags & CHANGE_SAME_TICK)) || crash_choose(x->c, MIX, 0, 1))
 		pages_touch_inode(&f->inode, false);
 	f->modified_ns = x->now_ns;
 }

@@ -44,6 +44,8 @@ enum {
 };
 #define JOURNAL_BYTES_MAX (INT64_C(1) << 34)    /* sparse; only unflushed changes */
 #define OFFSET_MAX (INT64_MAX - BLOCK_BYTES + 1)
+/* Writes within one tick of the kernel's clock can have the same modification time. */
+#define TICK_NS UINT64_C(10000000)
 
 /* Flags of records.  journal.h has those that its callers choose. */
 enum {
@@ -53,6 +55,7 @@ enum {
 	DATA_FAILED = 8,                /* its flush has failed, so the write is only in the cache (failed.c) */
 	DATA_EVICTS = 16,               /* and leaves the cache before the file's next change */
 	DATA_REDIRTIED = 32,            /* it had DATA_FAILED until a later write to its page */
+	CHANGE_SAME_TICK = 64,          /* of DATA, SIZE or CUT: it closely follows a change that a clone may have left out */
 	MADE_LINK = 1,
 };
 
@@ -62,6 +65,7 @@ struct journal_head {
 	uint64_t began_ns;              /* when the journal was last emptied */
 	uint64_t gaps;                  /* as unsynced_gaps returns them */
 	uint64_t timed;                 /* nonzero: the records have virtual times */
+	uint64_t is_pruned;             /* nonzero in a clone */
 };
 
 /* The undo restores these attributes after it has changed or recreated a file. */
@@ -142,6 +146,20 @@ static inline const struct attributes *record_attributes(const struct record *r)
 static inline bool record_resizes(const struct record *r)
 {
 	return r->kind == RECORD_SIZE || r->kind == RECORD_CUT;
+}
+
+/* True for the first record of a write, truncation or allocation.  An image is not a call. */
+static inline bool record_sets_time(const struct record *r)
+{
+	if (r->kind == RECORD_DATA)
+		return !(r->flags & (DATA_IMAGE | DATA_PART));
+	return record_resizes(r) && r->span != OFFSET_MAX;
+}
+
+/* Such a record has the time of the call's start in `have`. */
+static inline bool record_is_flush(const struct record *r)
+{
+	return r->kind == RECORD_FLUSHED || r->kind == RECORD_RANGE || r->kind == RECORD_ALL || r->kind == RECORD_WRITEBACK;
 }
 
 static inline bool record_has_failed(const struct record *r)
