@@ -275,6 +275,7 @@ static void run_test(void *test)
 	states_forget_results();
 	first = recording_make(w, first_plan(&w->options));
 	t->findings.gaps = first.gaps;
+	findings_add_refusals(&t->findings, &first.refusals);
 	examine_run(t, first.program);
 	/* The recovery probably uses the same files outside, and a namespace does not separate those. */
 	if (!w->is_isolated || t->findings.outside || w->options.point)

@@ -190,14 +190,25 @@ static const char *plural(uint64_t count)
 	return count == 1 ? "" : "s";
 }
 
+void findings_add_refusals(struct findings *f, const struct buf *lines)
+{
+	for (size_t at = 0, length; at < lines->len; at += length + 1) {
+		length = (size_t)((const char *)memchr(lines->at + at, '\n', lines->len - at) - (lines->at + at));
+		buf_printf(&f->refusals, "Not exhaustive: simtime has refused %.*s, so only the program's fallback was tested.\n",
+			   (int)length, lines->at + at);
+	}
+}
+
 static void print_coverage(const struct findings *f)
 {
 	const struct crash_options *o = &f->workspace->options;
 	const char *model = o->ext4 ? "ext4" : "posix";
 	const uintmax_t skipped = f->points - earlier(f->tested, f->points);
 
-	if (!skipped && !f->sampled && !f->runs_differ && !f->outside && !f->changed_by_setup && !f->left_background && !f->gaps)
+	if (!skipped && !f->sampled && !f->runs_differ && !f->outside && !f->changed_by_setup && !f->left_background && !f->gaps &&
+	    !f->refusals.len)
 		printf("That is every point, and every state of the %s model.\n", model);
+	visible_print(stdout, f->refusals.at, f->refusals.len);
 	if (f->runs_differ)
 		puts("Not exhaustive: the program's runs differ, so it depends on something outside the scratch directory.");
 	if (f->outside)
@@ -242,6 +253,7 @@ void findings_release(struct findings *f)
 	file_tree_release(&f->initial);
 	file_tree_release(&f->final);
 	weaknesses_release(&f->weaknesses);
+	buf_release(&f->refusals);
 	buf_release(&f->text);
 	buf_release(&f->ending);
 }

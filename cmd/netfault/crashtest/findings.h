@@ -16,10 +16,12 @@ struct findings {
 	unsigned gaps;                          /* from unsynced_gaps */
 	bool runs_differ;                       /* in their numbers of points */
 	struct weaknesses weaknesses;
-	struct buf text, ending;
+	struct buf refusals, text, ending;
 };
 
 void findings_add(struct findings *, const struct execution *, const struct point_states *);
+/* Takes the lines of unsynced_read_refusals. */
+void findings_add_refusals(struct findings *, const struct buf *lines);
 /* Forgets the results of findings_add.  No weakness may have been found. */
 void findings_forget_points(struct findings *);
 /* Returns the exit status. */

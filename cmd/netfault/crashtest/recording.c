@@ -74,6 +74,7 @@ struct recording recording_make(const struct workspace *w, struct recording_plan
 	}
 	save_image(w, point);
 	r.gaps = unsynced_gaps(scratch_text("%s/" IMAGE_JOURNAL, w->live));
+	unsynced_read_refusals(scratch_text("%s/" IMAGE_JOURNAL, w->live), &r.refusals);
 	workspace_empty_live();
 	return r;
 }
@@ -81,5 +82,6 @@ struct recording recording_make(const struct workspace *w, struct recording_plan
 void recording_release(struct recording *r)
 {
 	execution_free(r->program);
+	buf_release(&r->refusals);
 	free(r->point);
 }

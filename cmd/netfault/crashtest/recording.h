@@ -19,6 +19,7 @@ struct recording {
 	struct program_point *point;    /* the others that have an image, in order */
 	size_t points, room;
 	unsigned gaps;                  /* from unsynced_gaps */
+	struct buf refusals;            /* from unsynced_read_refusals */
 	uint64_t next;                  /* the first planned point that was beyond the limit; or 0 */
 };
 

@@ -6,6 +6,7 @@
  */
 #include "cmd/simtime/files/closes.h"
 #include "cmd/simtime/files/disk.h"
+#include "cmd/simtime/files/fallbacks.h"
 #include "cmd/simtime/files/handlers.h"
 #include "cmd/simtime/files/metadata.h"
 #include "cmd/simtime/files/names.h"
@@ -44,8 +45,10 @@ void journal_begin(void)
 	sim.journal = true;
 	sim.realtime = !sim.netfault && !sim.disk;
 	journal_open(directory, sim.realtime ? NULL : &sched.now_ns);
-	if (sim.disk && !sim.host)
+	if (sim.disk && !sim.host) {
 		journal_allow_large_mappings();
+		fallbacks_begin();
+	}
 	unsetenv(UNSYNCED_ENV);
 }
 

@@ -9,6 +9,8 @@
 
 /* `what` names the call.  Each call is recorded once per program name.  Returns -error. */
 int refusal_record(int pid, const char *what, int error);
+/* Calls the function for each refusal, also a repeated one, while the thread is stopped before the call. */
+void refusals_observe(void (*)(const char *text, int error));
 /* Prints the refusals, if there are any and netfault does not have them. */
 void refusals_report(void);
 

@@ -1,5 +1,11 @@
-/* gaps: the changes that the journal cannot undo, so that a verdict can name them. */
+/* gaps: the changes that the journal cannot undo, and the calls that were refused, so that a verdict can name them. */
 #include "lib/format/unsynced/writer.h"
+#include "lib/base/err.h"
+#include "lib/base/path.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 const char *unsynced_gap_text(enum unsynced_gap gap)
 {
@@ -33,4 +39,32 @@ unsigned unsynced_gaps(const char *directory)
 	gaps = (unsigned)head->gaps;
 	journal_unmap(head);
 	return gaps;
+}
+
+void unsynced_read_refusals(const char *directory, struct buf *lines)
+{
+	char *path = path_of(directory, REFUSED_NAME), line[LINE_MAX];
+	FILE *file = fopen(path, "re");
+
+	while (file && fgets(line, sizeof(line), file))
+		buf_puts(lines, line);
+	if (file)
+		fclose(file);
+	free(path);
+}
+
+void journal_note_refusal(const char *text)
+{
+	static struct buf noted;
+	char *path;
+	FILE *file;
+
+	if (noted.len && memmem(noted.at, noted.len, text, strlen(text)))
+		return;
+	buf_puts(&noted, text);
+	path = path_of(journal_directory, REFUSED_NAME);
+	file = fopen(path, "ae");
+	if (!file || fprintf(file, "%s\n", text) < 0 || fclose(file))
+		die(EXIT_SYSTEM, "cannot write '%s': %s", path, strerror(errno));
+	free(path);
 }

@@ -22,6 +22,7 @@
  *
  * A directory that lost its name also has a number N, but no saved.N.  DIRECTORY/wrote.HASH exists for each inode and
  * path that the node has written, and outlives the journal.  So does DIRECTORY/lost, an array of struct unsynced_lost.
+ * DIRECTORY/refused has a line for each call that unsynced_read_refusals reports.
  */
 #ifndef UNSYNCED_INSIDE_H
 #define UNSYNCED_INSIDE_H
@@ -36,6 +37,7 @@
 #define SAVED_NAME "saved"
 #define WROTE_NAME "wrote"
 #define LOST_NAME "lost"
+#define REFUSED_NAME "refused"
 
 enum {
 	SECTOR_BYTES = 512,

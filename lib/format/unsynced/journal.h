@@ -27,6 +27,8 @@ void journal_open(const char *directory, const uint64_t *now_ns);
 void journal_allow_large_mappings(void);
 /* Records that the program makes a change that cannot be undone. */
 void journal_note_gap(enum unsynced_gap);
+/* Records a refused call, after which the program may have taken another path.  The text has no newline. */
+void journal_note_refusal(const char *text);
 
 /* Each `path` is a descriptor's link in /proc, or any other path of the regular file. */
 void journal_write(const char *path, const struct stat *, off_t at, size_t n);  /* before n bytes are written at `at` */

@@ -16,6 +16,8 @@
 #ifndef UNSYNCED_UNSYNCED_H
 #define UNSYNCED_UNSYNCED_H
 
+#include "lib/base/buf.h"
+
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -100,6 +102,8 @@ enum { UNSYNCED_DATA_GAPS = (1 << GAP_STORE_ORDER) - 1 };
 unsigned unsynced_gaps(const char *directory);
 /* Returns a plural noun phrase. */
 const char *unsynced_gap_text(enum unsynced_gap);
+/* Appends a line for each refused call after which the program may have taken another path.  Only a crash test records them. */
+void unsynced_read_refusals(const char *directory, struct buf *lines);
 
 /* Removes the journal, so that all changes stay. */
 void unsynced_forget(const char *directory);
