@@ -29,12 +29,29 @@ exchange='/usr/bin/python3 -IS -c "import ctypes; assert not ctypes.CDLL(None).s
 }
 
 @test "a write after the fsync" {
-	fixes "'t' is written after its fsync: .*fflush.*before the rename to 'f'" 'exec 3>t; sync t; echo new >&3; mv t f; sync .' "$replace"
+	fixes "'t' is written after its fsync: .*before the rename to 'f'$" 'exec 3>t; sync t; echo new >&3; mv t f; sync .' "$replace"
 	fixes "'f' is written after its fsync: .*before reporting success" 'sync f; echo new >>f' 'echo new >>f; sync f'
 }
 
+@test "a buffer is mentioned only if the calls suggest one" {
+	local start='import os; t = open("t", "w")' end='t.close(); os.rename("t", "f")'
+	local test=(crash_test --setup 'echo old >f' --check "$atomic" -- /usr/bin/python3 -IS -c)
+	run -1 "${test[@]}" "$start; print('new', file=t); os.fsync(t); $end"
+	assert_line --regexp "remedy  't' is written after its fsync: .*if the program buffers its output"
+	run -1 "${test[@]}" "$start; os.write(t.fileno(), b'n'); os.fsync(t); os.write(t.fileno(), b'ew'); $end"
+	assert_line --regexp "remedy  't' is written after its fsync: .*before the rename to 'f'$"
+}
+
+@test "a missing fsync between two writes to one file" {
+	local initial='head -c 8192 /dev/zero >f' check='! grep -aq index f || grep -aq record f' put='dd of=f bs=4096 conv=notrunc status=none'
+	local record="echo record | $put seek=1" index="echo index | $put; sync f"
+	for earlier in : "echo first | $put; sync f"; do
+		fixes ".*: fsync 'f' between the writes" "$earlier; $record; $index" "$earlier; $record; sync f; $index"
+	done
+}
+
 @test "a write after the rename" {
-	fixes "'f' is written after the rename" 'exec 3>t; sync t; mv t f; echo new >&3; sync .' "$replace"
+	fixes "'f' is written after the rename: .*before the rename$" 'exec 3>t; sync t; mv t f; echo new >&3; sync .' "$replace"
 }
 
 @test "a missing fsync before the exit, also with a chmod" {
@@ -56,6 +73,11 @@ exchange='/usr/bin/python3 -IS -c "import ctypes; assert not ctypes.CDLL(None).s
 @test "an overwrite of several blocks" {
 	initial='yes | head -c 9000 >new; tr y n <new | tee old >f' check='cmp f old || cmp f new' \
 		fixes 'a write is not atomic' 'dd if=new of=f bs=1M conv=notrunc,fsync status=none' 'cp new t; sync t; mv t f'
+}
+
+@test "an overwrite of several blocks after a harmless write" {
+	initial='yes | head -c 9000 >new; tr y n <new | tee old >f' check='cmp -n 9000 f old || cmp -n 9000 f new' \
+		fixes 'a write is not atomic' 'echo more >>f; dd if=new of=f bs=1M conv=notrunc,fsync status=none' 'cp new t; sync t; mv t f'
 }
 
 @test "a link before the fsync" {

@@ -182,6 +182,14 @@ static const char *prefer_inner_link(const struct workspace *w, enum fault_call 
 	return inner ? inner : path;
 }
 
+static bool is_being_flushed(const struct execution *p, const char *path)
+{
+	for (size_t i = 0; i < p->past.flushing.count; i++)
+		if (!*p->past.flushing.use[i].path || !strcmp(p->past.flushing.use[i].path, path))
+			return true;
+	return false;
+}
+
 static struct program_call parse_call(const struct execution *p, const struct call_report *report)
 {
 	const char *path = prefer_inner_link(p->workspace, report->call, report->paths), *files = p->workspace->live_files;
@@ -189,6 +197,11 @@ static struct program_call parse_call(const struct execution *p, const struct ca
 	struct program_call c = { report->call, shown_path(p->workspace, path), .new_path = shown_path(p->workspace, new_path) };
 	struct stat st;
 
+	c.at_ns = report->now_ns;
+	c.process = report->process;
+	c.is_during_flush = is_being_flushed(p, c.path);
+	if (c.type == FAULT_CALL_FLUSH && !lstat(path, &st))
+		c.file_bytes = st.st_size;
 	c.is_elsewhere = *path && !path_below(path, files) && !path_below(new_path, files);
 	if (c.type == FAULT_CALL_RENAME || c.type == FAULT_CALL_UNLINK)
 		c.is_directory = !lstat(path, &st) && S_ISDIR(st.st_mode);

@@ -18,6 +18,10 @@
 struct program_call {
 	enum fault_call type;
 	const char *path, *new_path;
+	uint64_t at_ns;                 /* on the clock of the journal */
+	int process;
+	off_t file_bytes;               /* of a flush: the length of its file */
+	bool is_during_flush;           /* of its file, by another thread */
 	bool is_elsewhere;              /* it has no path in the directory */
 	bool is_directory;
 	bool crosses_devices;           /* it is a rename that fails for that reason */

@@ -5,6 +5,11 @@
 
 #include <libgen.h>
 
+/* The calls cannot prove that the program has a buffer. */
+#define BUFFER_HINT "; if the program buffers its output, empty the buffer before the fsync"
+
+enum { BUFFER_BYTES_MIN = 4096 };
+
 /* --- Finding calls --- */
 
 static const struct program_call no_call = { .path = "", .new_path = "" };
@@ -67,19 +72,45 @@ static const struct program_call *find_failed_rename(const struct crash_evidence
 	return NULL;
 }
 
-/* True if the calls before `end` flush the file, and then write it without another flush.  The search follows renames. */
-static bool is_written_after_flush(const struct crash_evidence *e, const struct program_call *end, const char *path)
+/* A file's last flush, and the writes after it. */
+struct late_writes {
+	const struct program_call *flush, *first;
+	size_t count;                   /* 0 without a flush */
+};
+
+/* Searches the calls before `end`, and follows renames. */
+static struct late_writes find_late_writes(const struct crash_evidence *e, const struct program_call *end, const char *path)
 {
-	bool is_written = false;
+	struct late_writes late = { 0 };
 
 	for (const struct program_call *c = end; c-- > e->call && !is_call(c, FAULT_CALL_CREATE, path);) {
-		if (is_call(c, FAULT_CALL_FLUSH, path))
-			return is_written;
-		is_written |= is_call(c, FAULT_CALL_WRITE, path);
+		if (is_call(c, FAULT_CALL_FLUSH, path) || is_call(c, FAULT_CALL_FLUSH, "")) {
+			late.flush = c;
+			return late;
+		}
+		if (is_call(c, FAULT_CALL_WRITE, path)) {
+			late.first = c;
+			late.count++;
+		}
 		if (is_call(c, FAULT_CALL_RENAME, path))
 			path = c->path;
 	}
-	return false;
+	return (struct late_writes){ 0 };
+}
+
+/* A buffer delays one write of the flushing process.  The flush then finds nothing new, or whole buffers in a new file. */
+static bool suggests_buffer(const struct crash_evidence *e, struct late_writes late)
+{
+	bool is_written = false;
+
+	if (late.count != 1 || late.first->process != late.flush->process || late.first->is_during_flush)
+		return false;
+	for (const struct program_call *c = late.flush; c-- > e->call && !is_call(c, FAULT_CALL_FLUSH, late.flush->path);) {
+		if (is_call(c, FAULT_CALL_CREATE, late.flush->path) || is_call(c, FAULT_CALL_TRUNCATE, late.flush->path))
+			return !is_written || late.flush->file_bytes >= BUFFER_BYTES_MIN;
+		is_written |= is_call(c, FAULT_CALL_WRITE, late.flush->path);
+	}
+	return !is_written;
 }
 
 /* True if the last of the calls before `end` that concern the file's data is its flush. */
@@ -107,17 +138,24 @@ static const char *deadline_of(const struct crash_evidence *e)
 	return e->is_premature ? "before reporting success" : "before the changes that depend on it";
 }
 
+static const char *await_write(const char *path)
+{
+	return scratch_text("a flush covers only the writes that have returned: wait for the write to '%s' (await, join) before the fsync", path);
+}
+
 /* Returns NULL unless the calls before `end` flush the file, but too early. */
 static const char *flush_later(const struct crash_evidence *e, const struct program_call *end, const char *path, const char *deadline)
 {
-	const bool is_written = is_written_after_flush(e, end, path);
+	const struct late_writes late = find_late_writes(e, end, path);
 
-	if (e->has_mappings && (is_written || ends_with_flush(e, end, path)))
+	if (late.count && late.first->is_during_flush)
+		return await_write(path);
+	if (e->has_mappings && (late.count || ends_with_flush(e, end, path)))
 		return scratch_text("'%s' is changed after its flush: msync or fsync after the last store or write, %s", path, deadline);
-	if (!is_written)
+	if (!late.count)
 		return NULL;
-	return scratch_text("'%s' is written after its fsync: empty the program's buffer (fflush) first, and fsync after the last write, %s",
-			    path, deadline);
+	return scratch_text("'%s' is written after its fsync: fsync after the last write, %s%s", path, deadline,
+			    suggests_buffer(e, late) ? BUFFER_HINT : "");
 }
 
 static const char *rename_on_one_device(const struct program_call *rename)
@@ -178,8 +216,8 @@ const char *remedy_for_kill(const struct crash_evidence *e)
 	if (failed)
 		return rename_on_one_device(failed);
 	if (last->type == FAULT_CALL_RENAME && changes_data(next, path))
-		return scratch_text("'%s' is written after the rename: empty the program's buffer (fflush), and fsync '%s' before the rename",
-				    path, last->path);
+		return scratch_text("'%s' is written after the rename: finish the writes, and fsync '%s' before the rename%s", path, last->path,
+				    next->process == last->process ? BUFFER_HINT : "");
 	if (next->type == FAULT_CALL_MODE)
 		return scratch_text("set the mode of '%s' before the file gets that name: when you create it, or before a rename", path);
 	if (last->type == FAULT_CALL_UNLINK || last->type == FAULT_CALL_RENAME)
@@ -211,8 +249,9 @@ static const char *flush_before_link(const struct crash_evidence *e, const struc
 	return later ? later : scratch_text("fsync the file before linking it to '%s'", link->path);
 }
 
-static const char *remedy_for_data(const struct crash_evidence *e, const char *path)
+static const char *remedy_for_data(const struct crash_evidence *e, struct state_loss loss)
 {
+	const char *path = loss.path;
 	const struct program_call *rename = find_rename(e, path), *last = remedy_last_change(e->call, e->before);
 	const char *later = flush_later(e, e->call + e->before, path, deadline_of(e));
 
@@ -221,6 +260,8 @@ static const char *remedy_for_data(const struct crash_evidence *e, const char *p
 	/* Only a link has data at its creation. */
 	if (is_call(last, FAULT_CALL_CREATE, path))
 		return flush_before_link(e, last);
+	if (!e->is_premature && changes_data(last, path) && loss.written_ns < last->at_ns)
+		return scratch_text("a later write to '%s' can reach the disk before an earlier one: fsync '%s' between the writes", path, path);
 	if (!e->is_premature && changes_data(last, path))
 		return scratch_text("a write is not atomic: let the recovery detect a partial one, or replace '%s' by fsync and rename", path);
 	if (later && !is_call(next_call_on(e, path), FAULT_CALL_FLUSH, path))
@@ -255,5 +296,5 @@ const char *remedy_for_loss(const struct crash_evidence *e, struct state_loss lo
 {
 	if (loss.change == UNSYNCED_MODE)
 		return remedy_for_mode(e, loss.path);
-	return state_loss_is_data(loss) ? remedy_for_data(e, loss.path) : remedy_for_name(e, loss);
+	return state_loss_is_data(loss) ? remedy_for_data(e, loss) : remedy_for_name(e, loss);
 }

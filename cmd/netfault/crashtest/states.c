@@ -36,7 +36,7 @@ static void add_loss(void *listing, const struct unsynced_lost *lost)
 	if (!path)
 		return;
 	MUST_RESERVE(l->losses.loss, l->losses.room, l->losses.count + 1);
-	l->losses.loss[l->losses.count++] = (struct state_loss){ lost->change, scratch_text("%s", path) };
+	l->losses.loss[l->losses.count++] = (struct state_loss){ lost->change, scratch_text("%s", path), lost->range.written_ns };
 }
 
 static void must_simulate(int why)
@@ -128,11 +128,14 @@ static void test_next(const struct workspace *w, struct point_states *all, struc
 	struct state_losses losses;
 	struct file_tree files;
 
-	*s = (struct crash_state){ .loss = loss };
+	*s = (struct crash_state){ .loss = loss, .first_lost_ns = UINT64_MAX };
 	losses = states_create(all, all->count++, image);
 	for (size_t i = 0; i < losses.count && s->losses < STATE_LOSSES_MAX; i++)
 		if (!states_has_loss(s, states_loss_key(losses.loss[i])))
 			s->loss_key[s->losses++] = states_loss_key(losses.loss[i]);
+	for (size_t i = 0; i < losses.count; i++)
+		if (losses.loss[i].change == UNSYNCED_WRITE)
+			s->first_lost_ns = earlier(s->first_lost_ns, losses.loss[i].written_ns);
 	free(losses.loss);
 	files = file_tree_read(scratch_text("%s/" IMAGE_FILES, image));
 	s->files_hash = files.hash;

@@ -15,6 +15,7 @@ struct crash_state {
 	struct unsynced_loss loss;      /* unless it is the kill */
 	uint64_t files_hash, contents_hash;     /* see struct file_tree */
 	uint64_t id;                    /* a hash of all that the check can see */
+	uint64_t first_lost_ns;         /* of the earliest write that it has lost; or UINT64_MAX */
 	size_t losses;
 	uint64_t loss_key[STATE_LOSSES_MAX];    /* distinct results of states_loss_key */
 };
@@ -44,7 +45,11 @@ int states_status(const struct crash_state *);
 const char *states_log(const struct crash_state *);
 
 /* A change that a power failure has lost. */
-struct state_loss { enum unsynced_change change; const char *path; };
+struct state_loss {
+	enum unsynced_change change;
+	const char *path;
+	uint64_t written_ns;            /* of data: the time of the earliest lost write */
+};
 struct state_losses { struct state_loss *loss; size_t count, room; };
 
 /* Creates a new image with state i.  The caller frees the array of its losses. */

@@ -56,8 +56,8 @@ static struct weakness weakness_of(const struct analysis *a, size_t state, uint6
 
 static void mark_losses_known(const struct analysis *a, const char *path)
 {
-	insert(a->all, &a->all->known, states_loss_key((struct state_loss){ UNSYNCED_WRITE, path }));
-	insert(a->all, &a->all->known, states_loss_key((struct state_loss){ UNSYNCED_CREATE, path }));
+	insert(a->all, &a->all->known, states_loss_key((struct state_loss){ UNSYNCED_WRITE, .path = path }));
+	insert(a->all, &a->all->known, states_loss_key((struct state_loss){ UNSYNCED_CREATE, .path = path }));
 }
 
 /*
@@ -67,7 +67,7 @@ static void mark_losses_known(const struct analysis *a, const char *path)
 static bool is_new_kill(const struct analysis *a)
 {
 	const struct program_call *last = remedy_last_change(a->program->call, a->states->point.calls);
-	const uint64_t data = states_loss_key((struct state_loss){ UNSYNCED_WRITE, last->path });
+	const uint64_t data = states_loss_key((struct state_loss){ UNSYNCED_WRITE, .path = last->path });
 
 	if (a->all->last_kill_failed)
 		return false;
@@ -85,14 +85,21 @@ static bool is_explained(const struct analysis *a, const struct crash_state *s)
 	return a->all->count && (!s->losses || contains(&a->all->failed_states, s->id));
 }
 
-/* Fewer losses are simpler.  For the same losses, a change that is missing entirely is simpler than a partial one. */
+/*
+ * Fewer losses are simpler.  For the same losses, a change that is missing entirely is simpler than a partial one.  Otherwise
+ * the state that keeps more of the earlier writes is simpler, so those are blamed only if the last write alone does no harm.
+ */
 static bool is_simpler(const struct analysis *a, size_t i, size_t other)
 {
 	const struct crash_state *state = a->states->state;
 
 	if (state[i].losses != state[other].losses)
 		return state[i].losses < state[other].losses;
-	return !memcmp(state[i].loss_key, state[other].loss_key, sizeof(state->loss_key)) && is_premature(a, i) && !is_premature(a, other);
+	if (memcmp(state[i].loss_key, state[other].loss_key, sizeof(state->loss_key)) != 0)
+		return false;
+	if (is_premature(a, i) || is_premature(a, other))
+		return !is_premature(a, other);
+	return state[i].first_lost_ns > state[other].first_lost_ns;
 }
 
 /* Returns the simplest failing power failure that has no known loss; or 0. */
