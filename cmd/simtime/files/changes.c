@@ -4,6 +4,7 @@
 #include "cmd/simtime/files/metadata.h"
 #include "cmd/simtime/files/names.h"
 #include "cmd/simtime/files/opened.h"
+#include "cmd/simtime/files/overlap.h"
 #include "cmd/simtime/files/special.h"
 #include "cmd/simtime/time/time.h"
 
@@ -174,11 +175,13 @@ void sys_utimensat(struct thread *t)
 	set_time(&f->written_ns, times[1].tv_nsec, x.stx_mtime);
 }
 
-/* Databases make many of these calls, so they get no second stop for their result. */
+/* Databases make many of these calls, so they usually get no second stop for their result. */
 void sys_pwrite(struct thread *t)
 {
-	if (descriptor_will_change(t, (int)t->call.args[0]))
-		file_written(t, (int)t->call.args[0]);
+	if (!descriptor_will_change(t, (int)t->call.args[0]))
+		return;
+	file_written(t, (int)t->call.args[0]);
+	overlap_finish_write(t);
 }
 
 void file_change(struct thread *t, const struct call *as, int fd, long success)

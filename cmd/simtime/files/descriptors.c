@@ -2,6 +2,7 @@
 #include "cmd/simtime/files/changes.h"
 #include "cmd/simtime/files/handlers.h"
 #include "cmd/simtime/files/opened.h"
+#include "cmd/simtime/files/overlap.h"
 #include "cmd/simtime/files/special.h"
 #include "cmd/simtime/kit/config.h"
 #include "cmd/simtime/process/process.h"
@@ -118,6 +119,7 @@ void sys_write(struct thread *t)
 		if (t->call.nr == SYS_write)
 			sched.now_ns += MIN(t->call.args[2], INT32_MAX) * BYTE_NS;
 		file_written(t, fd);
+		overlap_finish_write(t);
 		return;
 	case KIND_UNKNOWN: case KIND_RANDOM: case KIND_PROC: case KIND_STDERR:
 		return;

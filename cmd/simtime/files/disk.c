@@ -9,12 +9,15 @@
 #include "cmd/simtime/files/aio_context.h"
 #include "cmd/simtime/files/changes.h"
 #include "cmd/simtime/files/handlers.h"
+#include "cmd/simtime/files/overlap.h"
 #include "cmd/simtime/files/points.h"
 #include "cmd/simtime/kit/config.h"
 #include "cmd/simtime/kit/rng.h"
 
+#include <linux/magic.h>
 #include <sys/mman.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 
 enum { FLUSH_NS_MIN = 500000, FLUSH_NS_MAX = 4500000 };
 
@@ -33,12 +36,39 @@ void disk_shorten_flushes(uint64_t delay_ns)
 	aio_limit_due(latest_ns);
 }
 
+/* On btrfs and overlayfs, one file system has several device numbers. */
+static bool is_on_working_file_system(const char *path)
+{
+	struct statfs type, working_type;
+	struct stat st, working;
+
+	if (stat(path, &st) || stat(".", &working) || st.st_dev == working.st_dev || statfs(path, &type) || statfs(".", &working_type))
+		return true;
+	return type.f_type == working_type.f_type && ((uint32_t)type.f_type == BTRFS_SUPER_MAGIC || type.f_type == OVERLAYFS_SUPER_MAGIC);
+}
+
+/* A crash test has only the file system of its directory.  A node has one disk for all files that are not in memory. */
+bool disk_syncs_elsewhere(const struct thread *t)
+{
+	struct procfs_path link;
+	char path[PATH_MAX];
+
+	if (t->call.nr != SYS_syncfs)
+		return false;
+	link = descriptor_path(t, (int)t->call.args[0]);
+	if (is_on_working_file_system(link.text))
+		return false;
+	return (sim.disk && !sim.host) || (procfs_readlink(path, sizeof(path), link.text) && !disk_has_path(path));
+}
+
 static void await_flush(struct thread *t)
 {
 	const int fd = (int)file_write_target(t);
 
-	points_begin_flush(t, &t->flush_point, fd);
+	if (!disk_syncs_elsewhere(t))
+		points_begin_flush(t, &t->flush_point, fd);
 	wait_begin(t, WAIT_DISK, disk_flush_deadline(t, fd));
+	overlap_limit_changes();
 }
 
 /* Runs the call without the bits `flags` of one argument, and then waits. */

@@ -11,6 +11,8 @@
 uint64_t disk_flush_deadline(const struct thread *, int fd);    /* fd is unused for sync and msync */
 /* Lets the flushes in progress complete no later than one that starts now with this delay. */
 void disk_shorten_flushes(uint64_t delay_ns);
+/* True if the thread's call is a syncfs of a file system that the journal does not model. */
+bool disk_syncs_elsewhere(const struct thread *);
 
 /* --- disk_fault.c: each error is 0 or a negative errno value --- */
 

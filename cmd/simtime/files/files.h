@@ -70,6 +70,11 @@ void disk_fault_set(const struct virtual_disk *);
 /* After WAIT_DISK: makes the thread's call fail if its flush does. */
 void disk_finish_flush(struct thread *);
 
+/* --- overlap.c: see overlap.h --- */
+
+/* Call before a call's `point` handler.  It may begin a WAIT_DISK without a result, after which the handlers must run. */
+void overlap_delay_change(struct thread *);
+
 /* --- points.c: see points.h --- */
 
 void points_watch(uint32_t calls);

@@ -187,6 +187,10 @@ void journal_sys_fsync(struct thread *t)
 
 	if (t->call.nr != SYS_sync && !opened_read(t, t->call.args[0], &o))
 		return;
+	if (disk_syncs_elsewhere(t)) {
+		call_return(t, 0);
+		return;
+	}
 	if (t->call.nr == SYS_sync || t->call.nr == SYS_syncfs)
 		expect_flush(t, begin_flush(&(struct stat){ 0 }, 0, 0, 0));
 	else

@@ -95,12 +95,12 @@ static void read_record(struct crash *c, const struct record *r)
 	*(f->last ? &f->last->next : &f->first) = e;
 	f->last = e;
 	if ((r->kind == RECORD_FLUSHED || r->kind == RECORD_RANGE) && !(r->flags & FLUSH_DATA))
-		f->attributes_ns = r->ns;
+		f->attributes_ns = larger(f->attributes_ns, r->have);
 	if (r->kind == RECORD_ALL) {
-		c->durable_ns = r->ns;
+		c->durable_ns = larger(c->durable_ns, r->have);
 	} else if (r->kind == RECORD_FLUSHED) {
 		f->flushed_ns = r->have > f->flushed_ns ? r->have : f->flushed_ns;
-		f->names_ns = r->ns;
+		f->names_ns = f->flushed_ns;
 	} else if (r->kind == RECORD_FREED) {
 		free_inode(c, f, r->saved);
 	} else if (record_changes_names(r)) {

@@ -14,9 +14,9 @@
  *     RENAMED  a name was changed; the file that it replaced is saved.N
  *     SWAPPED  two names were exchanged
  *     FREED    the inode number can belong to another file from here on; the old file's copy, if any, is saved.N
- *     FLUSHED  this file's data up to the time `have`, or the names in this directory, are durable
+ *     FLUSHED  this file's data, or the names in this directory, are durable up to the time `have`
  *     RANGE    the same for the data from `at` to at + span
- *     ALL      all earlier records are durable
+ *     ALL      all records up to the time `have` are durable
  *     WRITEBACK  sync_file_range or a direct write, on a RANGE.  A span of 0 reaches to the file's end
  *     CLOSED   the file was closed for the first time after a truncation to length 0
  *

@@ -28,7 +28,7 @@ static struct seen {
 	uint64_t changed_ns;            /* of its last record, if that is not flushed; or 0 */
 	struct range { off_t from, to; uint64_t ns; } range[RANGES_MAX];        /* they include its unflushed writes */
 	size_t ranges;
-	bool has_new_mode;              /* that is not flushed */
+	uint64_t mode_ns;               /* of its last change of mode, if that is not flushed; or 0 */
 	off_t image_bytes;
 	bool noted;                     /* its path is in the journal */
 	int blind;                      /* a descriptor, if it may get untraced writes; or 0 */
@@ -101,7 +101,7 @@ bool journal_is_unflushed(dev_t dev, ino_t ino)
 {
 	const struct seen *f = find_file(dev, ino);
 
-	return f && (f->changed_ns || f->has_new_mode);
+	return f && (f->changed_ns || f->mode_ns);
 }
 
 static struct seen *file_of(const struct stat *st)
@@ -111,7 +111,7 @@ static struct seen *file_of(const struct stat *st)
 	if (f)
 		return f;
 	for (size_t i = 0; i < files && !f; i++)
-		if (!seen[i].changed_ns && !seen[i].blind && !seen[i].has_new_mode)
+		if (!seen[i].changed_ns && !seen[i].blind && !seen[i].mode_ns)
 			f = &seen[i];
 	if (!f) {
 		MUST_RESERVE(seen, files_room, files + 1);
@@ -288,8 +288,8 @@ void journal_cut(const char *path, const struct stat *st, unsigned how, off_t fr
 
 void journal_mode(const char *path, const struct stat *st)
 {
-	file_of(st)->has_new_mode = true;
 	journal_put_paths((struct record){ RECORD_MODE, .dev = st->st_dev, .ino = st->st_ino }, path, "", attributes_of(st));
+	file_of(st)->mode_ns = journal_head->last_ns;
 }
 
 /* --- Files with untraced writes are saved whole --- */
@@ -391,7 +391,7 @@ static void begin_anew(void)
 	for (size_t i = 0; i < files; i++) {
 		if (seen[i].changed_ns && !seen[i].blind)
 			return;
-		if (seen[i].blind || seen[i].has_new_mode)
+		if (seen[i].blind || seen[i].mode_ns)
 			least = larger(least, SETTLED_BYTES) + (uint64_t)seen[i].image_bytes;
 	}
 	if (journal_head->tail < least)
@@ -399,7 +399,8 @@ static void begin_anew(void)
 	journal_head->tail = 0;
 	journal_head->began_ns = journal_head->last_ns;
 	for (size_t i = 0; i < files; i++) {
-		seen[i].noted = seen[i].has_new_mode = false;
+		seen[i].noted = false;
+		seen[i].mode_ns = 0;
 		put_image(&seen[i], 0, 0);
 	}
 }
@@ -452,9 +453,10 @@ void journal_flush(const struct flush *given)
 
 		if (x.dev && (f->ino != x.ino || f->dev != x.dev))
 			continue;
-		if (!x.dev || (!x.to && f->changed_ns <= x.began))
+		if (!x.to && f->changed_ns <= x.began)
 			f->changed_ns = f->ranges = 0;
-		f->has_new_mode &= (x.flags & FLUSH_DATA) != 0;
+		if (!(x.flags & FLUSH_DATA) && f->mode_ns <= x.began)
+			f->mode_ns = 0;
 		put_image(f, x.from, x.to);
 	}
 	begin_anew();

@@ -53,9 +53,9 @@ enum {
 	FLUSH_DIRECTORY = 2,
 };
 
-/* A flush of a file or directory.  It covers the data that was written before the flush began. */
+/* A flush of a file or directory.  It covers the changes that were made before the flush began. */
 struct flush {
-	dev_t dev;                      /* 0: all files and directories, up to the end of the flush */
+	dev_t dev;                      /* 0: all files and directories */
 	ino_t ino;
 	off_t from, to;                 /* to 0: up to the file's end */
 	uint64_t began;                 /* from journal_mark */

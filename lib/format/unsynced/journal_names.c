@@ -12,7 +12,7 @@
 static struct name {
 	dev_t dev;
 	ino_t dir, to_dir;
-	uint64_t saved;
+	uint64_t ns, saved;
 	ino_t saved_ino;                /* of the file, if saved.N is its only link; or 0 */
 	ino_t lost_ino;                 /* of the file that has lost its name, if saved.N is a link to it; or 0 */
 } *name;
@@ -107,7 +107,7 @@ void journal_flush_names(const struct flush *x)
 	for (size_t i = 0; i < names; i++) {
 		const struct name n = name[i];
 
-		if (x->dev && (n.dev != x->dev || (n.dir != x->ino && n.to_dir != x->ino))) {
+		if (n.ns > x->began || (x->dev && (n.dev != x->dev || (n.dir != x->ino && n.to_dir != x->ino)))) {
 			name[kept++] = n;
 			continue;
 		}
@@ -148,7 +148,7 @@ static void track_saved(const struct stat *old, struct name *change)
 	if (st.st_ino)
 		return;
 	journal_note_gap(GAP_UNREADABLE);
-	journal_flush(&(struct flush){ 0 });
+	journal_flush(&(struct flush){ .began = journal_mark() });
 }
 
 void journal_named(const struct naming *n, bool succeeded)
@@ -177,7 +177,7 @@ void journal_named(const struct naming *n, bool succeeded)
 					   .span = (uint64_t)st.st_size, .saved = n->saved,
 					   .flags = n->linked ? MADE_LINK : 0 }, to->path, from->path, lost);
 	MUST_RESERVE(name, names_room, names + 1);
-	name[names++] = (struct name){ to->dev, from->dir, to->dir, .saved = n->saved };
+	name[names++] = (struct name){ to->dev, from->dir, to->dir, journal_head->last_ns, .saved = n->saved };
 	if (n->saved && !S_ISDIR(to->st.st_mode))
 		track_saved(&to->st, &name[names - 1]);
 }

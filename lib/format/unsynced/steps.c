@@ -7,13 +7,17 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A flush acts on the state at its start, because it need not cover what other threads change while it runs. */
-static uint64_t moment_of(const struct record *r)
+/*
+ * A flush acts on the state at its start, because it need not cover what other threads change while it runs.  If they change
+ * nothing, the commit of sync or of a directory's flush has the time of the call's end.
+ */
+static uint64_t moment_of(const struct crash *c, const struct entry *e)
 {
-	const bool flushes_file = (r->kind == RECORD_FLUSHED && !(r->flags & FLUSH_DIRECTORY)) ||
-		r->kind == RECORD_RANGE || r->kind == RECORD_WRITEBACK;
+	const struct record *r = e->r;
+	const bool commits = r->kind == RECORD_ALL || (r->kind == RECORD_FLUSHED && r->flags & FLUSH_DIRECTORY);
+	const bool is_overlapped = e > c->entry && e[-1].r->ns > r->have;
 
-	return flushes_file ? r->have : r->ns;
+	return record_is_flush(r) && (!commits || is_overlapped) ? r->have : r->ns;
 }
 
 static int by_moment(const void *left, const void *right)
@@ -32,7 +36,7 @@ static void list_steps(struct crash *c)
 		/* FREED records depend on the machine's file systems, and must not shift the seed's choices. */
 		if (e->r->kind == RECORD_PATH || e->r->kind == RECORD_FREED || entry_is_part(e))
 			continue;
-		c->step[c->steps++] = (struct step){ e, moment_of(e->r) };
+		c->step[c->steps++] = (struct step){ e, moment_of(c, e) };
 		e->file->changes += record_changes_contents(e->r);
 	}
 	qsort(c->step, c->steps, sizeof(*c->step), by_moment);

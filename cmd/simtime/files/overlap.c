@@ -1,0 +1,74 @@
+/* overlap: see overlap.h. */
+#include "cmd/simtime/files/overlap.h"
+#include "lib/base/clock.h"
+#include "cmd/simtime/files/names.h"
+#include "cmd/simtime/files/opened.h"
+#include "cmd/simtime/kit/config.h"
+
+/* This is shorter than any flush, so a change that does not wait for a flush precedes its end. */
+enum { CHANGE_NS = 400000 };
+
+static bool is_flushing(const struct thread *t)
+{
+	return t->wait.kind == WAIT_DISK && (t->registers_dirty || t->after_syscall);
+}
+
+/* For the same reason, a long write ends before the flushes in progress do. */
+static uint64_t limit_deadline(uint64_t deadline_ns)
+{
+	uint64_t limit_ns = NEVER;
+
+	for (const struct thread *t = tasks.threads; t; t = t->next)
+		if (is_flushing(t))
+			limit_ns = earlier(limit_ns, t->wait.deadline_ns - 1);
+	return earlier(deadline_ns, later(limit_ns, deadline_after(CHANGE_NS)));
+}
+
+void overlap_limit_changes(void)
+{
+	for (struct thread *t = tasks.threads; t && !sim.host; t = t->next)
+		if (t->wait.kind == WAIT_DISK && !is_flushing(t))
+			t->wait.deadline_ns = limit_deadline(t->wait.deadline_ns);
+}
+
+/* A descriptor may have become ready since the scheduler's last check. */
+static bool may_others_run(const struct thread *caller, uint64_t until_ns)
+{
+	for (const struct thread *t = tasks.threads; t; t = t->next)
+		if (t->wait.kind == WAIT_DESCRIPTOR || t->wait.kind == WAIT_RETRY || t->wait.kind == WAIT_POLL || t->wait.kind == WAIT_SELECT)
+			return true;
+	return schedule_due(caller) < until_ns;
+}
+
+/* Returns 0 for a call that takes no time.  A delayed open would make other threads miss the file, instead of its data. */
+static uint64_t duration_of(struct thread *t)
+{
+	struct file_write w;
+
+	switch (t->call.nr) {
+	case SYS_write: case SYS_writev: case SYS_pwrite64: case SYS_pwritev: case SYS_pwritev2:
+	case SYS_sendfile: case SYS_copy_file_range: case SYS_splice:
+		if (!descriptor_will_change(t, (int)file_write_target(t)) || !file_write_read(t, &w))
+			return 0;
+		return CHANGE_NS + earlier(w.bytes, INT32_MAX) * BYTE_NS;
+	case SYS_mmap:
+		return 0;
+	default:
+		return file_call_normalize(t).nr == SYS_openat ? 0 : CHANGE_NS;
+	}
+}
+
+void overlap_delay_change(struct thread *t)
+{
+	const uint64_t duration_ns = sim.host ? 0 : duration_of(t);
+
+	if (duration_ns && may_others_run(t, deadline_after(duration_ns)))
+		wait_begin(t, WAIT_DISK, limit_deadline(deadline_after(duration_ns)));
+}
+
+/* Otherwise another thread's write could be recorded in between, with an outdated length.  A host saves the stop if it can. */
+void overlap_finish_write(struct thread *t)
+{
+	if (sim.journal && ((sim.disk && !sim.host) || schedule_due(t) <= sched.now_ns))
+		call_execute(t, &t->call);
+}
