@@ -6,11 +6,12 @@
 #include "cmd/simtime/stalls.h"
 #include "cmd/simtime/syscall_table.h"
 
-#include <assert.h>
 #include <sched.h>
 
-static enum trap trap_of(const struct syscall *s)
+static enum trap trap_of(long nr)
 {
+	const struct syscall *s = &syscall_table[nr];
+
 	if (s->journal && sim.journal && !s->is_lookup)
 		return TRAP_ALWAYS;
 	if (sim.realtime)
@@ -19,13 +20,13 @@ static enum trap trap_of(const struct syscall *s)
 		return TRAP_LOOKUP;
 	if (s->handle || s->inet || s->enables_lookups || (sim.host && s->host) || (sim.disk && s->disk))
 		return TRAP_ALWAYS;
-	return TRAP_NEVER;
+	return sim.stalls && stalls_have_call(nr) ? TRAP_ALWAYS : TRAP_NEVER;
 }
 
 void syscalls_open(void)
 {
 	for (long nr = 0; nr < SYSCALLS_MAX; nr++)
-		seccomp_set_trap(nr, sim.stalls && stalls_have_call(nr) ? TRAP_ALWAYS : trap_of(&syscall_table[nr]));
+		seccomp_set_trap(nr, trap_of(nr));
 }
 
 /* A filter of the program's own can trap any number. */
@@ -93,7 +94,10 @@ void syscall_retry(struct thread *t)
 
 void syscall_finish_flush(struct thread *t)
 {
-	assert(syscall_has_result(t));
+	if (!syscall_has_result(t)) {
+		syscall_start(t);       /* after overlap_delay_change */
+		return;
+	}
 	points_complete_flush(&t->flush_point);
 	disk_finish_flush(t);
 	finish_change(t);
@@ -158,6 +162,8 @@ void syscall_enter(struct thread *t)
 	signals_after_writes(t);
 	if (sim.disk || sim.stalls || enables_lookups(t))
 		seccomp_trap_lookups(t);
+	if (sim.disk && syscall_of(t)->point)
+		overlap_delay_change(t);
 	if (!sim.stalls || !stall_before(t))
 		syscall_start(t);
 }
