@@ -135,6 +135,11 @@ stalls() {
 	assert_regex "$stderr" '0 faults, with [0-9]{2,} stalls'
 }
 
+@test "a host keeps its own files in a run with stalls" {
+	run -0 netfault --hosts --seed 1 --nemesis stall -n 'n1=sleep 9' --client 'c1=getent hosts n1 >&2'
+	assert_line --regexp '^c1: (10.0.0.1|fd00::1) +n1'
+}
+
 @test "stalls start after --ready, and stop at --calm" {
 	client --hosts locked --seed 6 --nemesis stall --ready 'echo >ready; sleep 1' --calm 200ms --trace trace
 	assert_equal "$(stalls '.at / 2e8 | floor' | sort -u)" 5
