@@ -185,7 +185,7 @@ static bool begin(struct thread *t, uint64_t stall_ns, enum fault_moment moment)
 	wait_begin(t, WAIT_STALL, deadline_after(stall_ns));
 	t->wait.deadline_ns = deadline_after(stall_ns);         /* wait_begin adjusts it to the call */
 	t->wait.precedes_call = moment == FAULT_BEFORE;
-	sched.steps++;
+	sched.steps++;                  /* the call may have released a lock */
 	return true;
 }
 

@@ -70,6 +70,12 @@ stalls() {
 	assert_equal "$(planned signalled)" 'interrupted 10'
 }
 
+@test "a call that has stalled wakes the thread that waits for it" {
+	stall '"before":"open","file":"fifo","delay":"1s"'
+	run -0 netfault --hosts --scratch --seed 1 --plan plan --until 9s -n 'n1=sleep 99' --client 'c1=mkfifo fifo; echo sent >fifo & cat fifo >&2'
+	assert_line 'c1: sent'
+}
+
 @test "nth selects one call, and a stall that never happens gets a warning" {
 	stall '"after":"read","file":"count","nth":7,"delay":"8ms"'
 	stall '"after":"read","file":"other","delay":"8ms"'

@@ -152,6 +152,7 @@ static void finish_vfork(struct thread *t)
 static bool end_stall(struct thread *t)
 {
 	make_runnable(t);
+	sched.steps++;
 	if (t->wait.precedes_call)
 		sched.hooks->start_call(t);
 	if (t->wait.kind == WAIT_NONE)
