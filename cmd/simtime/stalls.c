@@ -8,11 +8,13 @@
 #include <linux/futex.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 /* Where a call has its file. */
 enum operand {
 	NO_FILE,
 	DESCRIPTOR,                     /* the first argument */
+	TARGET,                         /* the descriptor in the third argument */
 	PATH,                           /* the first argument */
 	PATH_AT,                        /* a directory and a path, in the first two arguments of the normalized call */
 	MAPPED,                         /* the descriptor of mmap */
@@ -32,10 +34,11 @@ static const struct stall_call {
 
 	CALL(write, WRITE, DESCRIPTOR), CALL(writev, WRITE, DESCRIPTOR), CALL(pwrite64, WRITE, DESCRIPTOR),
 	CALL(pwritev, WRITE, DESCRIPTOR), CALL(pwritev2, WRITE, DESCRIPTOR), CALL(sendfile, WRITE, DESCRIPTOR),
-	CALL(copy_file_range, READ, DESCRIPTOR), CALL(splice, READ, DESCRIPTOR),
+	CALL(copy_file_range, WRITE, TARGET), CALL(splice, WRITE, TARGET),
 	CALL(sendto, SEND, DESCRIPTOR), CALL(sendmsg, SEND, DESCRIPTOR), CALL(sendmmsg, SEND, DESCRIPTOR),
 
 	CALL(fsync, FLUSH, DESCRIPTOR), CALL(fdatasync, FLUSH, DESCRIPTOR), CALL(msync, FLUSH, ADDRESS),
+	CALL(sync, FLUSH, NO_FILE), CALL(syncfs, FLUSH, NO_FILE),
 	CALL(ftruncate, TRUNCATE, DESCRIPTOR), CALL(fallocate, TRUNCATE, DESCRIPTOR), CALL(truncate, TRUNCATE, PATH),
 	CALL(lseek, SEEK, DESCRIPTOR),
 	CALL(flock, LOCK, DESCRIPTOR), CALL(fcntl, LOCK, DESCRIPTOR), CALL(semop, LOCK, NO_FILE), CALL(semtimedop, LOCK, NO_FILE),
@@ -46,7 +49,8 @@ static const struct stall_call {
 	CALL(close, CLOSE, DESCRIPTOR), CALL(shutdown, CLOSE, DESCRIPTOR),
 
 	CALL(mkdir, CREATE, PATH_AT), CALL(mkdirat, CREATE, PATH_AT), CALL(link, CREATE, PATH_AT), CALL(linkat, CREATE, PATH_AT),
-	CALL(symlink, CREATE, PATH_AT), CALL(symlinkat, CREATE, PATH_AT), CALL(bind, CREATE, DESCRIPTOR),
+	CALL(symlink, CREATE, PATH_AT), CALL(symlinkat, CREATE, PATH_AT), CALL(mknod, CREATE, PATH_AT), CALL(mknodat, CREATE, PATH_AT),
+	CALL(bind, CREATE, DESCRIPTOR),
 	CALL(rename, RENAME, PATH_AT), CALL(renameat, RENAME, PATH_AT), CALL(renameat2, RENAME, PATH_AT),
 	CALL(unlink, UNLINK, PATH_AT), CALL(unlinkat, UNLINK, PATH_AT), CALL(rmdir, UNLINK, PATH_AT),
 	CALL(chmod, MODE, PATH), CALL(fchmod, MODE, DESCRIPTOR), CALL(fchmodat, MODE, PATH_AT),
@@ -69,7 +73,7 @@ bool stalls_have_call(long nr)
 	return nr >= 0 && nr < SYSCALLS_MAX && calls[nr].name;
 }
 
-/* --- The file of a call: an absolute path, a name such as <pipe>, or empty --- */
+/* --- The file of a call: a path, a name such as <pipe>, or empty --- */
 
 static void describe_descriptor(const struct thread *t, int fd, char *path)
 {
@@ -82,19 +86,22 @@ static void describe_descriptor(const struct thread *t, int fd, char *path)
 	if (kind == KIND_FILE)
 		procfs_readlink(path, PATH_MAX, descriptor_path(t, fd).text);
 	else if (names[kind])
-		strcpy(path, names[kind]);
+		snprintf(path, PATH_MAX, "%s", names[kind]);
 	else if (kind == KIND_OTHER && descriptor_special(t, fd) == SPECIAL_EVENTFD)
-		strcpy(path, "<eventfd>");
+		snprintf(path, PATH_MAX, "<eventfd>");
 }
 
+/* If the directory is missing, the path stays as the program has given it. */
 static void describe_path(const struct thread *t, uint64_t dir, uint64_t at, char *path)
 {
 	struct place p;
 
-	if (!at || (tracee_read(t, at, path, 1) && !*path))
+	if (!at || !tracee_read_string(t, at, path, PATH_MAX))
+		*path = '\0';
+	if (!*path)
 		describe_descriptor(t, (int)dir, path);
-	else
-		strcpy(path, file_place(t, dir, at, &p) ? p.path : CALL_REPORT_MISSING);
+	else if (file_place(t, dir, at, &p))
+		snprintf(path, PATH_MAX, "%s", p.path);
 }
 
 static void describe_file(const struct thread *t, const struct call *c, char *path)
@@ -105,6 +112,9 @@ static void describe_file(const struct thread *t, const struct call *c, char *pa
 	switch (calls[t->call.nr].operand) {
 	case DESCRIPTOR:
 		describe_descriptor(t, (int)c->args[0], path);
+		break;
+	case TARGET:
+		describe_descriptor(t, (int)c->args[2], path);
 		break;
 	case PATH:
 		describe_path(t, (uint64_t)AT_FDCWD, t->call.args[0], path);
@@ -118,7 +128,7 @@ static void describe_file(const struct thread *t, const struct call *c, char *pa
 		break;
 	case ADDRESS:
 		if (mapping_after(t->tid, c->args[0], &m) && m.from <= c->args[0] && *m.name == '/')
-			strcpy(path, m.name);
+			snprintf(path, PATH_MAX, "%s", m.name);
 		break;
 	case NO_FILE:
 		break;
@@ -134,7 +144,7 @@ static void normalize_path(char *path)
 	if (*path != '/' || len < sizeof(removed) || strcmp(path + len - strlen(removed), removed) != 0)
 		return;
 	if (strrchr(path, '/')[1] == '#')
-		strcpy(strrchr(path, '/') + 1, CALL_REPORT_UNNAMED);
+		memcpy(strrchr(path, '/') + 1, CALL_REPORT_UNNAMED, sizeof(CALL_REPORT_UNNAMED));
 	else
 		path[len - strlen(removed)] = '\0';
 }
@@ -160,6 +170,8 @@ static enum fault_call type_of(const struct thread *t, const struct call *c, con
 		return FAULT_CALL_NONE;
 	if (c->nr == SYS_futex && !is_futex_wait((int)c->args[1] & FUTEX_CMD_MASK))
 		return FAULT_CALL_WAKE;
+	if (c->nr == SYS_openat && c->args[2] & O_TRUNC && !access(path, F_OK))
+		return FAULT_CALL_TRUNCATE;
 	if (c->nr == SYS_openat && c->args[2] & O_CREAT)
 		return FAULT_CALL_CREATE;
 	return type == FAULT_CALL_WRITE && !strcmp(path, "<socket>") ? FAULT_CALL_SEND : type;

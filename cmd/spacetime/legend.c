@@ -28,7 +28,7 @@ static const struct { const char *text, *sample; } signs[SIGNS] = {
 	[SIGN_FLUSH_FAILED] = { "failed flush", "<rect class='flush failed' x='2' y='3' width='24' height='6'/>"
 				"<path class='cross' d='M22 2L30 10M30 2L22 10'/>" },
 	[SIGN_FLUSH_INTERRUPTED] = { "interrupted flush", "<rect class='flush interrupted' x='6' y='3' width='24' height='6'/>" },
-	[SIGN_TRIGGER] = { "crash point", "<path class='trigger' d='M16 6L23 -1L30 6L23 13Z'/>" },
+	[SIGN_TRIGGER] = { "crash point or stall", "<path class='trigger' d='M16 6L23 -1L30 6L23 13Z'/>" },
 	[SIGN_BREAK] = { "time is compressed", "<path class='axis' d='M0 6L8 6L11 2L15 10L19 2L22 6L30 6'/>" },
 };
 

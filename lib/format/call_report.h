@@ -25,8 +25,6 @@
 #define CALL_REPORT_ENV "FAULTLINE_CALL_REPORTS"
 /* The last part of the path of a file from O_TMPFILE. */
 #define CALL_REPORT_UNNAMED "#unnamed"
-/* The path of a file whose directory does not exist, in the report of a stall. */
-#define CALL_REPORT_MISSING "<missing>"
 
 struct call_caller {
 	int32_t thread;                 /* its virtual id */

@@ -162,7 +162,7 @@ $(printf '  n1: %s\n' {5..9})
 	assert_line --regexp '^  shrunk in [0-9]+ runs to 1 fault, 9 s '
 	assert_line --regexp '^  ready +at 7\.00[0-9] s'
 	assert_line --regexp '^  failure +detected at 9\.1[0-9]+ s'
-	assert_line --regexp '^  debug .* --stop --until 2101ms '
+	assert_line --regexp '^  debug .* --stop --until 2101[0-9]*[mun]s '
 	assert_equal "$(jq -r '.at + " " + .type' seed-1/plan)" '2s crash'
 	run -1 sh -c "${lines[-1]}"
 	assert_line "netfault: node 'n1' ended with status 1"

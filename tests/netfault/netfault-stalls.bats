@@ -92,6 +92,30 @@ stalls() {
 	assert_equal "$(stalls '.at / 1e8 | floor' | sort -u | xargs)" '1 2'
 }
 
+@test "a heal with its id ends a lasting stall" {
+	stall '"id":7,"before":"write","delay":"2ms","for":"9s"'
+	echo '{"at":"200ms","type":"heal","id":7}' >>plan
+	client --hosts locked --seed 1 --plan plan --trace trace
+	assert_equal "$(stalls '.at / 2e8 | floor' | sort -u)" 0
+}
+
+@test "a lasting stall reaches the reads of a file outside the run's directory" {
+	stall '"after":"read","file":"/etc/passwd","delay":"2ms","for":"9s"'
+	netfault --hosts --seed 1 --plan plan --trace trace -n 'n1=sleep 9' --client 'c1=seq 30 | while read -r n; do read -r n </etc/passwd; done'
+	assert_equal "$(stalls .fault.file | sort -u)" /etc/passwd
+}
+
+@test "a stall knows the types and files of the calls that shell commands make" {
+	local type_and_file
+	for type_and_file in 'create fifo' 'write copy' 'truncate copy' 'stat missing/file'; do
+		stall "\"before\":\"${type_and_file% *}\",\"file\":\"${type_and_file#* }\",\"delay\":\"1ms\""
+	done
+	stall '"before":"flush","delay":"1ms"'
+	netfault --hosts --scratch --seed 1 --plan plan --trace trace -n 'n1=sleep 9' \
+		--client 'c1=mkfifo fifo; echo 1 >file; cp file copy; : >copy; test -e missing/file; sync'
+	assert_equal "$(stalls .fault.before | xargs)" 'create write truncate stat flush'
+}
+
 @test "a lasting stall needs no call, and applies only to its node" {
 	echo '{"at":"0s","type":"stall","node":"n2"}' >plan
 	netfault --hosts --scratch --seed 2 --plan plan --until 1s --trace trace -n 2 -- sh -c 'while echo >>log; do sleep 0.1; done'

@@ -37,7 +37,7 @@ bars() {
 	for option in --pixels=800 --across; do
 		run -0 bars "$option"
 		assert_output $'flush of data/log, 10 to 20 ms\nfailed flush of new, 30 to 40 ms\ninterrupted flush of all files, 50 to 60 ms'
-		for text in log flush 'failed flush' 'interrupted flush' 'crash point' 'power failure on n1 during sync'; do
+		for text in log flush 'failed flush' 'interrupted flush' 'crash point or stall' 'power failure on n1 during sync'; do
 			grep -q ">$text</text>" a.svg
 		done
 	done

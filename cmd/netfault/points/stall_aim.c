@@ -40,6 +40,11 @@ struct stall_aim {
 	bool has_changed[DIRECTORIES];
 };
 
+static bool names_calls(const struct fault_order *o)
+{
+	return o->trigger.call != FAULT_CALL_ANY || *o->trigger.file;
+}
+
 struct stall_aim *stall_aim_new(const struct fault_order *lasting, uint64_t seed, uint64_t end_ns)
 {
 	static const uint64_t focuses[] = { 1, 2, 3, 5 }, longest_ms[] = { 1, 3, 5, 10, 10, 20, 20, 30, 50, 100, 300, 1000 };
@@ -49,7 +54,7 @@ struct stall_aim *stall_aim_new(const struct fault_order *lasting, uint64_t seed
 
 	a->lasting = lasting;
 	a->draws = (struct fault_stream){ fault_bits(fault_stream(seed, "stalls", "", 0, "", 0), lasting->line) };
-	a->focus = lasting->trigger.call == FAULT_CALL_ANY && !*lasting->trigger.file ? CHOOSE(focuses, style, FOCUS) : 1;
+	a->focus = names_calls(lasting) ? 1 : CHOOSE(focuses, style, FOCUS);
 	a->first_kind = fault_below(style, FIRST_KIND, a->focus);
 	a->longest_ns = lasting->stall_ns ? lasting->stall_ns : CHOOSE(longest_ms, style, LONGEST) * MS;
 	a->spacing_ns = fmax(SPACING_NS_MIN, (double)a->longest_ns / CHOOSE(loads, style, LOAD));
@@ -70,9 +75,9 @@ static bool can_race(struct stall_aim *a, const struct file_call *c)
 {
 	bool *has_changed;
 
-	if (!strcmp(c->caller->thread_name, "kvload") || !strcmp(c->path, CALL_REPORT_MISSING))
+	if (!strcmp(c->caller->thread_name, "kvload"))
 		return false;
-	if (*c->path != '/')
+	if (*c->path != '/' || names_calls(a->lasting))
 		return true;
 	has_changed = &a->has_changed[fault_stream(0, "", c->path, (size_t)(path_name(c->path) - c->path), "", 0).key % DIRECTORIES];
 	*has_changed |= CHANGES >> c->type & 1;

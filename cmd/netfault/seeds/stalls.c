@@ -116,7 +116,7 @@ static void make_lasting(struct fault_order *stall, const struct net_options *o)
 	stall->trigger.skipped = 0;
 	for (size_t i = 0; i < o->topology.nodes; i++)
 		if (!strcmp(stall->nodes, o->topology.node[i].name))
-			strcpy(stall->nodes, "*");
+			memcpy(stall->nodes, "*", sizeof("*"));
 }
 
 static bool is_same_call(const struct fault_order *a, const struct fault_order *b)

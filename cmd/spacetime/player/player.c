@@ -112,7 +112,7 @@ static void add_file_fault(struct player *p, const struct trace_event *e)
 		buf_puts(&sentence, "Damage on ");
 		trace_describe_damage(&sentence, e);
 	} else {
-		buf_puts(&sentence, "Crash point: ");
+		buf_puts(&sentence, trace_is_stall(e) ? "A " : "Crash point: ");
 		trace_describe_trigger(&sentence, e);
 	}
 	scene_caption(&p->scene, node->process, WEIGHT_MAJOR, "%.*s.", (int)sentence.len, sentence.at);

@@ -231,7 +231,7 @@ static struct fault_order any_order(void)
 	static const char *const nodes[] = { "n1", "?", "?3", "*", "n2,n3", "n1,?", "n6", "n4,n1,n5" };
 	static const char *const groups[] = { "n1|n2,n3", "?|?2", "?|*", "n3", "n1,n2|n3|?", "?2", "n6|n5|n4|n3|n2|n1", "*" };
 	static const char *const links[] = { "n1>n2", "n1<>*", "*>n3", "client>n1", "n*<>n2" };
-	struct fault_order o = rig_of((enum fault_kind)any(FAULT_ORDERS), nodes[any(8)], 0, any(2) ? any(20) + 1 : 0);
+	struct fault_order o = rig_of((enum fault_kind)any(FAULT_ORDER_STALL), nodes[any(8)], 0, any(2) ? any(20) + 1 : 0);
 
 	o.one_way = any(3) == 0;
 	o.id = any(10) ? 0 : any(30);

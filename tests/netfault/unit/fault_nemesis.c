@@ -447,7 +447,7 @@ static struct fault_order any_order(void)
 	static const char *const nodes[] = { "n1", "?", "?2", "*", "n2,n3", "n1,?", "n5", "n4,n1" };
 	static const char *const groups[] = { "n1|n2,n3", "?|?2", "?|*", "n3", "n1,n2|n3|?", "?2" };
 	static const char *const links[] = { "n1>n2", "n1<>*", "*>n3", "client>n1", "n*<>n2" };
-	struct fault_order o = rig_of((enum fault_kind)any(FAULT_ORDERS), nodes[any(8)], 0, any(2) ? any(20) * SECOND / 2 : 0);
+	struct fault_order o = rig_of((enum fault_kind)any(FAULT_ORDER_STALL), nodes[any(8)], 0, any(2) ? any(20) * SECOND / 2 : 0);
 
 	o.one_way = any(3) == 0;
 	if (o.kind == FAULT_ORDER_CALM && any(4))

@@ -69,6 +69,7 @@ static void an_order_that_names_no_node_is_refused_with_the_name(void **state)
 		{ FAULT_ORDER_LINK, "n1>n9", "there is no node 'n9'" },
 		{ FAULT_ORDER_LINK, "c2>n1", "there is no node 'c2'" },
 		{ FAULT_ORDER_LINK, "m*<>n1", "no node matches 'm*'" },
+		{ FAULT_ORDER_STALL, "n1", "stall is valid only in a plan" },
 		{ FAULT_ORDERS, "n1", "there is no such fault" },
 	};
 

@@ -101,6 +101,9 @@ static void assert_same(const struct fault_order *a, const struct fault_order *b
 	assert_int_equal(a->disk.error, b->disk.error);
 	assert_int_equal(a->disk.only_flush, b->disk.only_flush);
 	assert_int_equal(a->disk.delay_ns, b->disk.delay_ns);
+	assert_int_equal(a->stall_ns, b->stall_ns);
+	assert_int_equal(a->trigger.call, b->trigger.call);
+	assert_int_equal(a->trigger.moment, b->trigger.moment);
 	assert_same_settings(&a->settings, &b->settings);
 }
 
@@ -252,6 +255,12 @@ static void draw_order(struct fault_order *o)
 		o->damage.offset = o->damage.has_offset ? draw(INT64_MAX) : 0;
 		o->nodes = draw_nodes(false);
 		return;
+	case FAULT_ORDER_STALL:
+		o->trigger.call = (enum fault_call)(FAULT_CALL_WRITE + draw(FAULT_CALL_ANY));
+		o->trigger.moment = o->trigger.call != FAULT_CALL_ANY && draw(2) ? FAULT_AFTER : FAULT_BEFORE;
+		o->stall_ns = 1 + draw_time(8760 * 3600 * S - 1);
+		o->nodes = draw_nodes(false);
+		break;
 	case FAULT_ORDER_DISK:
 		o->disk.error = (enum fault_disk_error)draw(FAULT_DISK_ENOSPC + 1);
 		o->disk.only_flush = o->disk.error == FAULT_DISK_EIO && draw(2);
@@ -282,6 +291,7 @@ static void every_order_that_is_printed_reads_back_the_same(void **unused)
 		char *text, *again;
 
 		draw_order(&o);
+		body &= o.kind != FAULT_ORDER_STALL;
 		if (body)
 			o.at_ns = 0;
 		text = printed(&o, !body);
@@ -497,7 +507,7 @@ static void a_long_text_is_shown_in_part(void **unused)
 static void types_are_those_that_parse(void **unused)
 {
 	static const char *const types[] = {
-		"link", "partition", "isolate", "heal", "crash", "restart", "pause", "resume", "skew", "calm", "disk",
+		"link", "partition", "isolate", "heal", "crash", "restart", "pause", "resume", "skew", "calm", "disk", "stall",
 	};
 
 	(void)unused;

@@ -347,7 +347,7 @@ static void a_nemesis_is_words(void **unused)
 	assert_string_equal(e.why, "'parition' is not a fault: did you mean 'partition'?");
 	assert_int_equal(plan_nemesis("crash,", &bits, &e), -1);
 	assert_string_equal(e.why, "'' is not a fault: must be partition, isolate, one-way, crash, crash-all, kill, pause, skew, "
-				   "loss, slow, links, disk, damage or all");
+				   "loss, slow, links, disk, damage, stall or all");
 	assert_int_equal(plan_nemesis("", &bits, &e), -1);
 }
 

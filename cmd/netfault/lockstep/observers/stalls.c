@@ -23,6 +23,17 @@ static void add_planned(struct stalls *s, const struct fault_order *given, const
 		p->order.for_ns = cluster_of(s)->run->options->faults.model.heal_after_ns;
 }
 
+/* The fault model does not know of stalls, so a planned heal becomes their duration. */
+static void apply_heal(struct stalls *s, const struct fault_order *heal)
+{
+	for (struct planned_stall *p = s->planned; heal->id && p < s->planned + s->planned_count; p++) {
+		struct fault_order *o = &p->order;
+
+		if (o->id == heal->id && o->at_ns < heal->at_ns && !fault_is_single_stall(o))
+			o->for_ns = least(o->for_ns ? o->for_ns : FAULT_NEVER, heal->at_ns - o->at_ns);
+	}
+}
+
 static int compare_times(const void *one, const void *other)
 {
 	const struct planned_stall *a = one, *b = other;
@@ -51,6 +62,9 @@ void stalls_open(struct stalls *s, struct disks *disks)
 	for (size_t i = 0; i < count; i++)
 		if (orders[i].kind == FAULT_ORDER_STALL)
 			add_planned(s, &orders[i], o->faults.replayed ? NULL : &o->faults.place[i]);
+	for (size_t i = 0; i < count; i++)
+		if (orders[i].kind == FAULT_ORDER_HEAL)
+			apply_heal(s, &orders[i]);
 	stable_sort(s->planned, s->planned_count, sizeof(*s->planned), compare_times);
 }
 
