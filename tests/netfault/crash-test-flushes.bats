@@ -35,6 +35,31 @@ logs=(--setup ': >log' --check '! grep -avxFf log "$FAULTLINE_STDOUT"' --)
 	assert_line --partial 'remedy  a flush covers only'
 }
 
+@test "the flush of another file does not end a large write" {
+	python_program <<-'.'
+		fd = os.open("f", os.O_WRONLY)
+		threading.Thread(target=os.write, args=(fd, b"n" * 9000000)).start()
+		os.fsync(os.open(".", os.O_RDONLY))
+		os.fsync(fd)
+	.
+	run -1 crash_test --setup ': >f' --check '[ $FAULTLINE_EXITED = 0 ] || [ $(wc -c <f) = 9000000 ]' -- "${program[@]}"
+}
+
+@test "thousands of writes do not trip a timeout, and the last one still takes time" {
+	python_program <<-'.'
+		import select
+		threading.Thread(target=select.select, args=(os.pipe()[:1], [], []), daemon=True).start()
+		start, other = time.monotonic(), os.open(os.environ["TMPDIR"] + "/other", os.O_WRONLY | os.O_CREAT)
+		for _ in range(3000):
+		    os.write(other, b"x")
+		assert time.monotonic() < start + 0.1
+		fd = os.open("f", os.O_WRONLY)
+		threading.Thread(target=os.write, args=(fd, b"new")).start()
+		os.fsync(fd)
+	.
+	run -1 crash_test --setup ': >f' --check '[ $FAULTLINE_EXITED = 0 ] || [ -s f ]' -- "${program[@]}"
+}
+
 @test "the flush of a directory does not cover a rename that has not returned" {
 	is_unsafe "fsync the directory '.' after the rename" "${replaces[@]}" sh -ec 'echo new >t; sync t; mv t f & sync .; wait'
 }

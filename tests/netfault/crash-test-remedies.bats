@@ -38,6 +38,9 @@ exchange='/usr/bin/python3 -IS -c "import ctypes; assert not ctypes.CDLL(None).s
 	local test=(crash_test --setup 'echo old >f' --check "$atomic" -- /usr/bin/python3 -IS -c)
 	run -1 "${test[@]}" "$start; print('new', file=t); os.fsync(t); $end"
 	assert_line --regexp "remedy  't' is written after its fsync: .*if the program buffers its output"
+	run -1 crash_test --setup ': >f' --check '[ $FAULTLINE_EXITED = 0 ] || grep -q end f' -- /usr/bin/python3 -IS -c \
+		"import os; f = open('f', 'a'); f.write('x' * 9000); f.write('end'); os.fsync(f); f.close()"
+	assert_line --partial 'if the program buffers its output'
 	run -1 "${test[@]}" "$start; os.write(t.fileno(), b'n'); os.fsync(t); os.write(t.fileno(), b'ew'); $end"
 	assert_line --regexp "remedy  't' is written after its fsync: .*before the rename to 'f'$"
 }

@@ -98,19 +98,18 @@ static struct late_writes find_late_writes(const struct crash_evidence *e, const
 	return (struct late_writes){ 0 };
 }
 
-/* A buffer delays one write of the flushing process.  The flush then finds nothing new, or whole buffers in a new file. */
+/* A buffer delays one write of the flushing process.  The flush then finds nothing new, or whole buffers. */
 static bool suggests_buffer(const struct crash_evidence *e, struct late_writes late)
 {
-	bool is_written = false;
-
 	if (late.count != 1 || late.first->process != late.flush->process || late.first->is_during_flush)
 		return false;
 	for (const struct program_call *c = late.flush; c-- > e->call && !is_call(c, FAULT_CALL_FLUSH, late.flush->path);) {
 		if (is_call(c, FAULT_CALL_CREATE, late.flush->path) || is_call(c, FAULT_CALL_TRUNCATE, late.flush->path))
-			return !is_written || late.flush->file_bytes >= BUFFER_BYTES_MIN;
-		is_written |= is_call(c, FAULT_CALL_WRITE, late.flush->path);
+			break;
+		if (is_call(c, FAULT_CALL_WRITE, late.flush->path))
+			return late.flush->file_bytes >= BUFFER_BYTES_MIN;
 	}
-	return !is_written;
+	return true;
 }
 
 /* True if the last of the calls before `end` that concern the file's data is its flush. */

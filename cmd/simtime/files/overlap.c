@@ -5,8 +5,16 @@
 #include "cmd/simtime/files/opened.h"
 #include "cmd/simtime/kit/config.h"
 
-/* This is shorter than any flush, so a change that does not wait for a flush precedes its end. */
-enum { CHANGE_NS = 400000 };
+enum {
+	/* This is shorter than any flush, so a change that does not wait for a flush precedes its end. */
+	CHANGE_NS = 400000,
+	/* Thousands of such changes would trip a program's timeouts.  So beyond a budget, a change is about as quick as on Linux. */
+	QUICK_CHANGE_NS = 10000,
+	BUDGET_NS = 10000000,
+	BUDGET_SHARE = 8,               /* the budget grows by this part of the elapsed time */
+};
+
+static uint64_t spent_ns;
 
 static bool is_flushing(const struct thread *t)
 {
@@ -24,10 +32,20 @@ static uint64_t limit_deadline(uint64_t deadline_ns)
 	return earlier(deadline_ns, later(limit_ns, deadline_after(CHANGE_NS)));
 }
 
-void overlap_limit_changes(void)
+static bool flushes_file_of(const struct thread *flusher, const struct thread *writer)
+{
+	struct opened flushed, written;
+
+	if (flusher->call.nr == SYS_sync || flusher->call.nr == SYS_syncfs)
+		return true;
+	return opened_read(flusher, file_write_target(flusher), &flushed) && opened_read(writer, file_write_target(writer), &written) &&
+	       flushed.st.st_ino == written.st.st_ino && flushed.st.st_dev == written.st.st_dev;
+}
+
+void overlap_limit_changes(const struct thread *flusher)
 {
 	for (struct thread *t = tasks.threads; t && !sim.host; t = t->next)
-		if (t->wait.kind == WAIT_DISK && !is_flushing(t))
+		if (t->wait.kind == WAIT_DISK && !is_flushing(t) && flushes_file_of(flusher, t))
 			t->wait.deadline_ns = limit_deadline(t->wait.deadline_ns);
 }
 
@@ -41,7 +59,7 @@ static bool may_others_run(const struct thread *caller, uint64_t until_ns)
 }
 
 /* Returns 0 for a call that takes no time.  A delayed open would make other threads miss the file, instead of its data. */
-static uint64_t duration_of(struct thread *t)
+static uint64_t duration_of(struct thread *t, uint64_t change_ns)
 {
 	struct file_write w;
 
@@ -50,20 +68,24 @@ static uint64_t duration_of(struct thread *t)
 	case SYS_sendfile: case SYS_copy_file_range: case SYS_splice:
 		if (!descriptor_will_change(t, (int)file_write_target(t)) || !file_write_read(t, &w))
 			return 0;
-		return CHANGE_NS + earlier(w.bytes, INT32_MAX) * BYTE_NS;
+		return change_ns + earlier(w.bytes, INT32_MAX) * BYTE_NS;
 	case SYS_mmap:
 		return 0;
 	default:
-		return file_call_normalize(t).nr == SYS_openat ? 0 : CHANGE_NS;
+		return file_call_normalize(t).nr == SYS_openat ? 0 : change_ns;
 	}
 }
 
+/* A thread that spins on the caller's lock must be interrupted, which costs real time at each delay. */
 void overlap_delay_change(struct thread *t)
 {
-	const uint64_t duration_ns = sim.host ? 0 : duration_of(t);
+	const uint64_t change_ns = spent_ns < BUDGET_NS + sched.now_ns / BUDGET_SHARE ? CHANGE_NS : QUICK_CHANGE_NS;
+	const uint64_t duration_ns = sim.host || tracer.has_met_spin ? 0 : duration_of(t, change_ns);
 
-	if (duration_ns && may_others_run(t, deadline_after(duration_ns)))
-		wait_begin(t, WAIT_DISK, limit_deadline(deadline_after(duration_ns)));
+	if (!duration_ns || !may_others_run(t, deadline_after(duration_ns)))
+		return;
+	spent_ns += change_ns == CHANGE_NS ? CHANGE_NS : 0;
+	wait_begin(t, WAIT_DISK, limit_deadline(deadline_after(duration_ns)));
 }
 
 /* Otherwise another thread's write could be recorded in between, with an outdated length.  A host saves the stop if it can. */

@@ -9,8 +9,8 @@
 
 #include "cmd/simtime/files/files.h"
 
-/* Call when a flush starts.  It shortens the long writes in progress. */
-void overlap_limit_changes(void);
+/* Call when a flush starts.  It shortens the long writes to its file that are in progress. */
+void overlap_limit_changes(const struct thread *flusher);
 /* Call when the kernel is to perform the thread's write, which the journal has recorded. */
 void overlap_finish_write(struct thread *);
 
