@@ -18,6 +18,13 @@ setup() {
 	assert_line --index 0 --regexp '^30 seeds, none fails'
 }
 
+@test "three hosts pass 100 seeds of stalls with each protocol" {
+	for node in raft-node paxos-node; do
+		run -0 --separate-stderr "$campaign" -c "$node" 100 --nemesis stall
+		assert_line --index 0 --regexp '^100 seeds, none fails'
+	done
+}
+
 @test "three hosts with paxos-node stay linearizable and recover under all faults" {
 	run --separate-stderr "$campaign" -c paxos-node 30
 	assert_success
