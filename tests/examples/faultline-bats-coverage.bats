@@ -61,6 +61,18 @@ partition_suite() {
 	assert_line --regexp '^# faultline: [0-9]+ operations succeeded: [0-9]{2,} before'
 }
 
+@test "cluster_simulate runs lockstep nodes under simtime for stalls, and counts the stalls" {
+	suite stalls <<-'.'
+	@ test "stalls" {
+		cluster_simulate 1 1 raft-node -- --nemesis stall --seed 1
+	}
+	.
+	suites stalls
+	assert_all_passed
+	assert_line --regexp '^# faultline: .* 0 faults, with [0-9]+ stalls'
+	refute_line --partial 'the nemesis started no fault'
+}
+
 @test "assert_converged leaves a file named history in the nodes' directory" {
 	suite own <<-'.'
 	@ test "own" {

@@ -165,6 +165,16 @@ stalls() {
 	assert_regex "$stderr" '0 faults, with [0-9]{2,} stalls'
 }
 
+@test "each seed keeps stalling a program that makes only two kinds of call" {
+	local seed program='import os, time
+f = os.open("f", os.O_WRONLY | os.O_CREAT)
+while os.write(f, b"x"): time.sleep(0.05)'
+	for seed in {1..12}; do
+		netfault --hosts --scratch --seed "$seed" --nemesis stall --until 20s --trace trace -n 1 -- /usr/bin/python3 -IS -c "$program"
+		stalls 'select(.at > 2e9) | .node' | grep -q n1 || fail "seed $seed has no later stall"
+	done
+}
+
 @test "a host keeps its own files in a run with stalls" {
 	run -0 netfault --hosts --seed 1 --nemesis stall -n 'n1=sleep 9' --client 'c1=getent hosts n1 >&2'
 	assert_line --regexp '^c1: (10.0.0.1|fd00::1) +n1'

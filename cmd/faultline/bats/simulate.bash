@@ -38,6 +38,7 @@ faultline_choose_mode() {
 	_mode=
 	for _option in "${_options[@]}"; do
 		[[ $_option != --virtual && $_option != --lockstep || $_mode == --virtual ]] || _mode=$_option
+		[[ ,$_option, != *[,=]stall,* ]] || _mode=--virtual
 	done
 	[ -z "$_mode" ] || return 0
 	_mode=--lockstep

@@ -16,12 +16,13 @@ enum {
 	DIRECTORIES = 4096,             /* further directories share a place with earlier ones */
 	STALLS_PER_RUN = 4000,          /* at most about that many, if the end of the run is known */
 	REPEATS = 8,                    /* a kind with fewer calls probably belongs to the program's start */
+	UNCHOSEN_CALLS_MAX = 20,
 	CHANGES = 1 << FAULT_CALL_WRITE | 1 << FAULT_CALL_CREATE | 1 << FAULT_CALL_RENAME | 1 << FAULT_CALL_UNLINK |
 		  1 << FAULT_CALL_TRUNCATE | 1 << FAULT_CALL_LOCK,
 };
 
 static const double CHANCE_MAX = 0.5, SPACING_NS_MIN = 5e6;
-static const uint64_t MS = 1000000, GRAIN_NS = 100000, FIRST_NS_MAX = 100000000;
+static const uint64_t MS = 1000000, GRAIN_NS = 100000, FIRST_NS_MAX = 100000000, UNCHOSEN_NS_MAX = 200000000;
 
 struct stall_aim {
 	const struct fault_order *lasting;
@@ -34,7 +35,8 @@ struct stall_aim {
 
 	/* So far */
 	uint64_t calls;
-	uint64_t chosen_kinds, repeated_kinds;
+	uint64_t repeated_kinds;
+	uint64_t chosen_call, chosen_ns;        /* the number and the time of the last call of a chosen kind */
 	uint64_t stalled_ns, stalled_until_ns;  /* the time in which any thread has stalled, and its end */
 	struct point_kinds kinds;
 	bool has_changed[DIRECTORIES];
@@ -84,6 +86,18 @@ static bool can_race(struct stall_aim *a, const struct file_call *c)
 	return *has_changed;
 }
 
+/* A program with few kinds may make the chosen ones only as it starts.  All kinds are chosen from then on. */
+static bool is_chosen(struct stall_aim *a, const struct point_kind *kind, uint64_t elapsed_ns)
+{
+	if (a->calls > a->chosen_call + UNCHOSEN_CALLS_MAX && elapsed_ns > a->chosen_ns + UNCHOSEN_NS_MAX)
+		a->focus = 1;
+	if ((uint64_t)(kind - a->kinds.kind) % a->focus != a->first_kind % a->focus)
+		return false;
+	a->chosen_call = a->calls;
+	a->chosen_ns = elapsed_ns;
+	return true;
+}
+
 /* Counts the call, and returns its chance. */
 static double count_call(struct stall_aim *a, const struct file_call *c, uint64_t elapsed_ns)
 {
@@ -91,12 +105,11 @@ static double count_call(struct stall_aim *a, const struct file_call *c, uint64_
 	const double count = (double)kind->count;
 	double early, steady;
 
-	if ((uint64_t)(kind - a->kinds.kind) % a->focus != a->first_kind)
-		return 0;
-	a->chosen_kinds += kind->count == 1;
 	a->repeated_kinds += kind->count == REPEATS;
-	early = 2 / (double)a->chosen_kinds / (count * count);
-	steady = (double)elapsed_ns / count / a->spacing_ns / (double)later(1, a->repeated_kinds);
+	if (!is_chosen(a, kind, elapsed_ns))
+		return 0;
+	early = 2 / fmax(1, (double)a->kinds.hashes.count / (double)a->focus) / (count * count);
+	steady = (double)elapsed_ns / count / a->spacing_ns / fmax(1, (double)a->repeated_kinds / (double)a->focus);
 	return fmin(CHANCE_MAX, early + steady);
 }
 

@@ -25,8 +25,8 @@ static void read_header(struct net_options *o, const struct trace_event *header)
 	for (size_t i = 0; trace_header_string(header, "nodes", i, word, sizeof(word)); i++)
 		add_node(o, wire_text_of(word));
 	for (size_t i = 0; trace_header_string(header, "options", i, word, sizeof(word)); i++) {
-		if (!strcmp(word, "--nemesis")) {
-			o->faults.model.nemesis = FAULT_NEMESIS_ALL;
+		if (!strcmp(word, "--nemesis") && trace_header_string(header, "options", ++i, word, sizeof(word))) {
+			o->faults.model.nemesis |= strcmp(word, "stall") != 0 ? FAULT_NEMESIS_ALL : FAULT_NEMESIS_STALL;
 		} else if (!strcmp(word, "--plan")) {
 			o->faults.model.orders = &any_fault;
 			o->faults.model.order_count = 1;
@@ -36,19 +36,22 @@ static void read_header(struct net_options *o, const struct trace_event *header)
 	}
 }
 
-/* The nodes of a hub, and nodes that were started later, are not in the header. */
-static void read_options(struct net_options *o, const char *trace)
+/* The nodes of a hub, and nodes that were started later, are not in the header.  Returns the number of stalls. */
+static uint64_t read_options(struct net_options *o, const char *trace)
 {
 	struct trace_reader *reader = trace_reader_open(trace);
 	struct trace_event e;
+	uint64_t stalls = 0;
 
 	while (reader && trace_next(reader, &e) > 0) {
+		stalls += trace_is_stall(&e);
 		if (e.kind == TRACE_HEADER)
 			read_header(o, &e);
 		else if (e.kind == TRACE_START || e.kind == TRACE_PEER)
 			add_node(o, e.node);
 	}
 	trace_reader_free(reader);
+	return stalls;
 }
 
 /* Returns NULL if there is no trace to read.  `o` gets the run's options. */
@@ -61,7 +64,7 @@ static struct account *measure(const struct report *r, uint64_t end_ns, struct n
 	bool has_data;
 
 	if (!bands_read(&bands, trace, NULL, 0, why, &has_data)) {
-		read_options(o, trace);
+		failure_record()->coverage.counts.stalls = read_options(o, trace);
 		a = account_new(o);
 		account_add_bands(a, &bands);
 		account_read(a, scratch_text("%s/history", r->directory), r->base_ns, end_ns);

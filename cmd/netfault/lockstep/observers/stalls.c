@@ -29,8 +29,8 @@ static void apply_heal(struct stalls *s, const struct fault_order *heal)
 	for (struct planned_stall *p = s->planned; heal->id && p < s->planned + s->planned_count; p++) {
 		struct fault_order *o = &p->order;
 
-		if (o->id == heal->id && o->at_ns < heal->at_ns && !fault_is_single_stall(o))
-			o->for_ns = least(o->for_ns ? o->for_ns : FAULT_NEVER, heal->at_ns - o->at_ns);
+		if (o->id == heal->id && o->at_ns <= heal->at_ns && !fault_is_single_stall(o))
+			o->for_ns = least(o->for_ns ? o->for_ns : FAULT_NEVER, later(1, heal->at_ns - o->at_ns));
 	}
 }
 
