@@ -90,6 +90,7 @@ static uint64_t prepare_idle(void)
 	uint64_t due_ns;
 
 	inet_pump();
+	overlap_skip_idle_time();
 	due_ns = tcp_next_deadline(schedule_due(NULL));
 	inet_flush();
 	return due_ns;

@@ -145,8 +145,10 @@ static void run_thread(struct thread *t)
 	/* An exit or an exec may have closed sockets. */
 	if (status < 0 || t->wait.kind == WAIT_EXITED || ptrace_event_of(status) == PTRACE_EVENT_EXEC)
 		inet_pump();
-	if (tracer.interrupted)
+	if (tracer.interrupted) {
+		overlap_note_interrupt();
 		schedule_pass_over(t);
+	}
 }
 
 /* A program that hangs is usually stopped by a signal from outside, after which it may exit with any status. */

@@ -55,6 +55,7 @@ logs=(--setup ': >log' --check '! grep -avxFf log "$FAULTLINE_STDOUT"' --)
 		assert time.monotonic() < start + 0.1
 		fd = os.open("f", os.O_WRONLY)
 		threading.Thread(target=os.write, args=(fd, b"new")).start()
+		time.sleep(0.0002)
 		os.fsync(fd)
 	.
 	run -1 crash_test --setup ': >f' --check '[ $FAULTLINE_EXITED = 0 ] || [ -s f ]' -- "${program[@]}"
@@ -138,4 +139,35 @@ host_can_lose() {
 @test "on a host, the appends of several processes can be lost" {
 	program=(sh -c 'exec >>log; sync; for writer in 1 2 3; do { for i in $(seq 200); do echo x; done; } & done; wait; sleep 9')
 	host_can_lose '[ -s log ]'
+}
+
+@test "a program that spins on the lock of a writing thread passes, and the verdict names the limit" {
+	cat >spin.c <<-'.'
+		#include <fcntl.h>
+		#include <pthread.h>
+		#include <unistd.h>
+		static pthread_spinlock_t lock;
+		static int fd;
+		static void *append(void *unused)
+		{
+			for (int i = 0; i < 100; i++) {
+				pthread_spin_lock(&lock);
+				(void)!write(fd, "x", 1);
+				pthread_spin_unlock(&lock);
+			}
+			return unused;
+		}
+		int main(void)
+		{
+			pthread_t other;
+			fd = open("f", O_WRONLY | O_CREAT, 0644);
+			pthread_spin_init(&lock, 0);
+			pthread_create(&other, NULL, append, NULL);
+			append(NULL);
+			return pthread_join(other, NULL) || fsync(fd);
+		}
+	.
+	cc -pthread -o spin spin.c
+	run -0 crash_test --point 200 --check true -- ./spin
+	assert_line --partial 'Not exhaustive: overlapping writes and flushes after a thread has spun'
 }

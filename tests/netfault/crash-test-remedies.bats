@@ -41,6 +41,9 @@ exchange='/usr/bin/python3 -IS -c "import ctypes; assert not ctypes.CDLL(None).s
 	run -1 crash_test --setup ': >f' --check '[ $FAULTLINE_EXITED = 0 ] || grep -q end f' -- /usr/bin/python3 -IS -c \
 		"import os; f = open('f', 'a'); f.write('x' * 9000); f.write('end'); os.fsync(f); f.close()"
 	assert_line --partial 'if the program buffers its output'
+	run -1 crash_test --setup 'seq 9000 >f' --check '[ $FAULTLINE_EXITED = 0 ] || grep -q end f' -- /usr/bin/python3 -IS -c \
+		"import os; f = os.open('f', os.O_WRONLY | os.O_APPEND); os.write(f, b'x'); os.fsync(f); os.write(f, b'end')"
+	assert_line --regexp "remedy  'f' is written after its fsync: .*before reporting success$"
 	run -1 "${test[@]}" "$start; os.write(t.fileno(), b'n'); os.fsync(t); os.write(t.fileno(), b'ew'); $end"
 	assert_line --regexp "remedy  't' is written after its fsync: .*before the rename to 'f'$"
 }

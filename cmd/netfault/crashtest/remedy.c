@@ -101,15 +101,17 @@ static struct late_writes find_late_writes(const struct crash_evidence *e, const
 /* A buffer delays one write of the flushing process.  The flush then finds nothing new, or whole buffers. */
 static bool suggests_buffer(const struct crash_evidence *e, struct late_writes late)
 {
+	const struct program_call *first_write = NULL;
+
 	if (late.count != 1 || late.first->process != late.flush->process || late.first->is_during_flush)
 		return false;
 	for (const struct program_call *c = late.flush; c-- > e->call && !is_call(c, FAULT_CALL_FLUSH, late.flush->path);) {
 		if (is_call(c, FAULT_CALL_CREATE, late.flush->path) || is_call(c, FAULT_CALL_TRUNCATE, late.flush->path))
 			break;
 		if (is_call(c, FAULT_CALL_WRITE, late.flush->path))
-			return late.flush->file_bytes >= BUFFER_BYTES_MIN;
+			first_write = c;
 	}
-	return true;
+	return !first_write || late.flush->file_bytes >= first_write->file_bytes + BUFFER_BYTES_MIN;
 }
 
 /* True if the last of the calls before `end` that concern the file's data is its flush. */

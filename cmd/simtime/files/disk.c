@@ -68,7 +68,7 @@ static void await_flush(struct thread *t)
 	if (!disk_syncs_elsewhere(t))
 		points_begin_flush(t, &t->flush_point, fd);
 	wait_begin(t, WAIT_DISK, disk_flush_deadline(t, fd));
-	overlap_limit_changes(t);
+	overlap_limit_changes();
 }
 
 /* Runs the call without the bits `flags` of one argument, and then waits. */

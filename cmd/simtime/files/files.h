@@ -74,6 +74,8 @@ void disk_finish_flush(struct thread *);
 
 /* Call before a call's `point` handler.  It may begin a WAIT_DISK without a result, after which the handlers must run. */
 void overlap_delay_change(struct thread *);
+void overlap_skip_idle_time(void);      /* when no thread is runnable */
+void overlap_note_interrupt(void);      /* when the tracer had to interrupt a thread */
 
 /* --- points.c: see points.h --- */
 

@@ -8,28 +8,23 @@
 enum {
 	/* This is shorter than any flush, so a change that does not wait for a flush precedes its end. */
 	CHANGE_NS = 400000,
-	/* Thousands of such changes would trip a program's timeouts.  So beyond a budget, a change is about as quick as on Linux. */
+	/* Beside a thread that keeps waking up, thousands of such changes could trip a timeout.  Beyond a budget, they are quick. */
 	QUICK_CHANGE_NS = 10000,
-	BUDGET_NS = 10000000,
+	BUDGET_NS = 50000000,
 	BUDGET_SHARE = 8,               /* the budget grows by this part of the elapsed time */
 };
 
 static uint64_t spent_ns;
+static bool has_met_spin;
 
 static bool is_flushing(const struct thread *t)
 {
 	return t->wait.kind == WAIT_DISK && (t->registers_dirty || t->after_syscall);
 }
 
-/* For the same reason, a long write ends before the flushes in progress do. */
-static uint64_t limit_deadline(uint64_t deadline_ns)
+static bool is_changing(const struct thread *t)
 {
-	uint64_t limit_ns = NEVER;
-
-	for (const struct thread *t = tasks.threads; t; t = t->next)
-		if (is_flushing(t))
-			limit_ns = earlier(limit_ns, t->wait.deadline_ns - 1);
-	return earlier(deadline_ns, later(limit_ns, deadline_after(CHANGE_NS)));
+	return t->wait.kind == WAIT_DISK && !is_flushing(t);
 }
 
 static bool flushes_file_of(const struct thread *flusher, const struct thread *writer)
@@ -42,11 +37,39 @@ static bool flushes_file_of(const struct thread *flusher, const struct thread *w
 	       flushed.st.st_ino == written.st.st_ino && flushed.st.st_dev == written.st.st_dev;
 }
 
-void overlap_limit_changes(const struct thread *flusher)
+/* A long write ends before the flushes of its file do, so that the remedy can name the overlap. */
+static void limit_deadline(struct thread *writer)
+{
+	for (const struct thread *t = tasks.threads; t; t = t->next)
+		if (is_flushing(t) && flushes_file_of(t, writer))
+			writer->wait.deadline_ns = earlier(writer->wait.deadline_ns, later(t->wait.deadline_ns - 1, deadline_after(CHANGE_NS)));
+}
+
+void overlap_limit_changes(void)
 {
 	for (struct thread *t = tasks.threads; t && !sim.host; t = t->next)
-		if (t->wait.kind == WAIT_DISK && !is_flushing(t) && flushes_file_of(flusher, t))
-			t->wait.deadline_ns = limit_deadline(t->wait.deadline_ns);
+		if (is_changing(t))
+			limit_deadline(t);
+}
+
+void overlap_skip_idle_time(void)
+{
+	for (struct thread *t = tasks.threads; t && sim.disk && !sim.host; t = t->next) {
+		if (!is_changing(t) || schedule_due(t) < t->wait.deadline_ns)
+			continue;
+		spent_ns -= earlier(spent_ns, earlier(CHANGE_NS, t->wait.deadline_ns - sched.now_ns));
+		t->wait.deadline_ns = sched.now_ns;
+		return;
+	}
+}
+
+/* The interrupted thread may be spinning on a lock of the delayed one.  Each further delay would then cost real time. */
+void overlap_note_interrupt(void)
+{
+	for (const struct thread *t = tasks.threads; t && sim.disk && !sim.host; t = t->next)
+		has_met_spin |= is_changing(t);
+	if (has_met_spin)
+		journal_note_gap(GAP_OVERLAP);
 }
 
 /* A descriptor may have become ready since the scheduler's last check. */
@@ -76,16 +99,16 @@ static uint64_t duration_of(struct thread *t, uint64_t change_ns)
 	}
 }
 
-/* A thread that spins on the caller's lock must be interrupted, which costs real time at each delay. */
 void overlap_delay_change(struct thread *t)
 {
 	const uint64_t change_ns = spent_ns < BUDGET_NS + sched.now_ns / BUDGET_SHARE ? CHANGE_NS : QUICK_CHANGE_NS;
-	const uint64_t duration_ns = sim.host || tracer.has_met_spin ? 0 : duration_of(t, change_ns);
+	const uint64_t duration_ns = sim.host || has_met_spin ? 0 : duration_of(t, change_ns);
 
 	if (!duration_ns || !may_others_run(t, deadline_after(duration_ns)))
 		return;
-	spent_ns += change_ns == CHANGE_NS ? CHANGE_NS : 0;
-	wait_begin(t, WAIT_DISK, limit_deadline(deadline_after(duration_ns)));
+	spent_ns += change_ns;
+	wait_begin(t, WAIT_DISK, deadline_after(duration_ns));
+	limit_deadline(t);
 }
 
 /* Otherwise another thread's write could be recorded in between, with an outdated length.  A host saves the stop if it can. */

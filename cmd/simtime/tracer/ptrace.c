@@ -143,7 +143,6 @@ static bool should_interrupt(const struct thread *t, unsigned ticks, double bega
 		limit_ms /= 20;
 	if (ran_ms > limit_ms) {
 		mark_unrepeatable("thread %d computes for more than a second while others wait", t->id);
-		tracer.has_met_spin = true;
 		return true;
 	}
 	if (ran_ms < 1 && ticks >= BLOCKS_TICKS && sleeps(t)) {

@@ -39,7 +39,6 @@ struct tracer {
 	volatile sig_atomic_t ticks;    /* of real time */
 	uint64_t resumes;
 	bool interrupted;               /* the last thread had to be interrupted */
-	bool has_met_spin;              /* any thread had to be, because it kept computing */
 };
 
 extern struct tracer tracer __asm__("simtime_tracer");

@@ -19,6 +19,7 @@ const char *unsynced_gap_text(enum unsynced_gap gap)
 		[GAP_OWNER] = "lost changes of owner",
 		[GAP_TIMES] = "lost changes of timestamps",
 		[GAP_EXTENDED_ATTRIBUTES] = "extended attributes",
+		[GAP_OVERLAP] = "overlapping writes and flushes after a thread has spun for a second",
 	};
 
 	return texts[gap];

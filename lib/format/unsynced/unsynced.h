@@ -93,7 +93,7 @@ void unsynced_read_losses(const char *directory, void (*each)(void *with, const 
 /* The kinds of change that a crash always keeps.  The first ones affect the contents of files. */
 enum unsynced_gap {
 	GAP_LARGE_MAPPING, GAP_MANY_MAPPINGS, GAP_UNREADABLE, GAP_UNSEARCHABLE, GAP_SHIFT,
-	GAP_STORE_ORDER, GAP_OWNER, GAP_TIMES, GAP_EXTENDED_ATTRIBUTES,
+	GAP_STORE_ORDER, GAP_OWNER, GAP_TIMES, GAP_EXTENDED_ATTRIBUTES, GAP_OVERLAP,
 	UNSYNCED_GAPS,
 };
 enum { UNSYNCED_DATA_GAPS = (1 << GAP_STORE_ORDER) - 1 };
