@@ -73,6 +73,17 @@ partition_suite() {
 	refute_line --partial 'the nemesis started no fault'
 }
 
+@test "cluster_simulate stays in lockstep if another option has the value stall" {
+	echo '{"at":"0s","type":"stall","node":"n1"}' >stall
+	suite named <<-'.'
+	@ test "named" {
+		cluster_simulate 1 1 raft-node -- --plan stall --seed 1
+	}
+	.
+	suites named
+	assert_output --partial 'stall needs --hosts or --virtual'
+}
+
 @test "assert_converged leaves a file named history in the nodes' directory" {
 	suite own <<-'.'
 	@ test "own" {

@@ -38,8 +38,8 @@ faultline_choose_mode() {
 	_mode=
 	for _option in "${_options[@]}"; do
 		[[ $_option != --virtual && $_option != --lockstep || $_mode == --virtual ]] || _mode=$_option
-		[[ ,$_option, != *[,=]stall,* ]] || _mode=--virtual
 	done
+	[[ ! " ${_options[*]} " =~ \ --ne[a-z]*[\ =]([a-z-]+,)*stall[\ ,] ]] || _mode=--virtual
 	[ -z "$_mode" ] || return 0
 	_mode=--lockstep
 	[[ ${_words[0]##*/} == raft-node || ${_words[0]##*/} == paxos-node ]] || ! faultline_lacks_lockstep "$1" || _mode=--virtual
