@@ -95,7 +95,7 @@ void syscall_retry(struct thread *t)
 void syscall_finish_flush(struct thread *t)
 {
 	if (!syscall_has_result(t)) {
-		syscall_start(t);       /* after overlap_delay_change */
+		syscall_start(t);       /* after overlap_begin_call */
 		return;
 	}
 	points_complete_flush(&t->flush_point);
@@ -162,8 +162,8 @@ void syscall_enter(struct thread *t)
 	signals_after_writes(t);
 	if (sim.disk || sim.stalls || enables_lookups(t))
 		seccomp_trap_lookups(t);
-	if (sim.disk && syscall_of(t)->point)
-		overlap_delay_change(t);
+	if (sim.disk && !sim.host)
+		overlap_begin_call(t, syscall_of(t)->point);
 	if (!sim.stalls || !stall_before(t))
 		syscall_start(t);
 }

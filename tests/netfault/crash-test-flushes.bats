@@ -61,6 +61,22 @@ logs=(--setup ': >log' --check '! grep -avxFf log "$FAULTLINE_STDOUT"' --)
 	run -1 crash_test --setup ': >f' --check '[ $FAULTLINE_EXITED = 0 ] || [ -s f ]' -- "${program[@]}"
 }
 
+@test "a thread that polls, or keeps writing, makes few calls during the writes of another" {
+	python_program <<-'.'
+		fd, log, polls = os.open("f", os.O_WRONLY | os.O_CREAT), os.open("log", os.O_WRONLY | os.O_CREAT), 0
+		if not os.fork():
+		    for _ in range(100):
+		        os.write(fd, b"x" * int(sys.argv[1]))
+		    os._exit(0)
+		while not os.waitpid(-1, os.WNOHANG)[0]:
+		    eval(sys.argv[2])
+		    polls += 1
+		assert polls < 10000
+	.
+	run -0 crash_test --point 1 --check true -- "${program[@]}" 1 'os.stat("f")'
+	run -0 crash_test --point 1 --check true -- "${program[@]}" 100000 'os.write(log, b".")'
+}
+
 @test "the flush of a directory does not cover a rename that has not returned" {
 	is_unsafe "fsync the directory '.' after the rename" "${replaces[@]}" sh -ec 'echo new >t; sync t; mv t f & sync .; wait'
 }

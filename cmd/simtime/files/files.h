@@ -72,8 +72,8 @@ void disk_finish_flush(struct thread *);
 
 /* --- overlap.c: see overlap.h --- */
 
-/* Call before a call's `point` handler.  It may begin a WAIT_DISK without a result, after which the handlers must run. */
-void overlap_delay_change(struct thread *);
+/* Call before the handlers of each call in a crash test.  It may begin a WAIT_DISK without a result, after which they must run. */
+void overlap_begin_call(struct thread *, bool has_point);
 void overlap_skip_idle_time(void);      /* when no thread is runnable */
 void overlap_note_interrupt(void);      /* when the tracer had to interrupt a thread */
 

@@ -12,9 +12,13 @@ enum {
 	QUICK_CHANGE_NS = 10000,
 	BUDGET_NS = 50000000,
 	BUDGET_SHARE = 8,               /* the budget grows by this part of the elapsed time */
+	/* A thread that polls would make thousands of calls during each change.  Beyond a budget, a few calls end the change. */
+	QUICK_CHANGE_CALLS = 16,
+	BUDGET_CALLS = 2000,
+	CALLS_PER_POINT = 50,           /* a crash point costs much more than another call */
 };
 
-static uint64_t spent_ns;
+static uint64_t spent_ns, spent_calls;
 static bool has_met_spin;
 
 static bool is_flushing(const struct thread *t)
@@ -99,16 +103,29 @@ static uint64_t duration_of(struct thread *t, uint64_t change_ns)
 	}
 }
 
-void overlap_delay_change(struct thread *t)
+static void delay_change(struct thread *t)
 {
 	const uint64_t change_ns = spent_ns < BUDGET_NS + sched.now_ns / BUDGET_SHARE ? CHANGE_NS : QUICK_CHANGE_NS;
-	const uint64_t duration_ns = sim.host || has_met_spin ? 0 : duration_of(t, change_ns);
+	const uint64_t duration_ns = has_met_spin ? 0 : duration_of(t, change_ns);
 
 	if (!duration_ns || !may_others_run(t, deadline_after(duration_ns)))
 		return;
 	spent_ns += change_ns;
 	wait_begin(t, WAIT_DISK, deadline_after(duration_ns));
 	limit_deadline(t);
+}
+
+void overlap_begin_call(struct thread *caller, bool has_point)
+{
+	for (struct thread *t = tasks.threads; t; t = t->next) {
+		if (!is_changing(t) || ++t->wait.calls_meanwhile <= QUICK_CHANGE_CALLS)
+			continue;
+		spent_calls += has_point ? CALLS_PER_POINT : 1;
+		if (spent_calls > BUDGET_CALLS)
+			t->wait.deadline_ns = earlier(t->wait.deadline_ns, sched.now_ns);
+	}
+	if (has_point)
+		delay_change(caller);
 }
 
 /* Otherwise another thread's write could be recorded in between, with an outdated length.  A host saves the stop if it can. */

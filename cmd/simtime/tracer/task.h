@@ -77,7 +77,7 @@ struct process {
 enum wait_kind {
 	WAIT_NONE,                      /* runnable */
 	WAIT_TIME,
-	WAIT_DISK,                      /* after a call, for its flush, which no signal interrupts */
+	WAIT_DISK,                      /* after a call for its flush, or before a change; no signal interrupts it */
 	WAIT_STALL,                     /* before or after a call; no signal interrupts it either */
 	WAIT_FUTEX,
 	WAIT_DESCRIPTOR,                /* for `events` of `fd`; then the kernel runs the call */
@@ -114,6 +114,7 @@ struct wait {
 	uint32_t futex_bitset;
 	uint64_t signals;               /* SIGNAL: the awaited set */
 	bool precedes_call;             /* STALL */
+	uint64_t calls_meanwhile;       /* DISK, before a change: those of other threads */
 	int child_pid, child_id;        /* VFORK */
 };
 
