@@ -99,6 +99,13 @@ stalls() {
 	assert_equal "$(stalls '.at / 2e8 | floor' | sort -u)" 0
 }
 
+@test "a heal does not end a stall that follows it at the same instant" {
+	echo '{"at":"200ms","type":"heal","id":7}' >plan
+	stall '"at":"200ms","id":7,"before":"write","delay":"2ms","for":"200ms"'
+	client --hosts locked --seed 1 --plan plan --trace trace
+	assert_equal "$(stalls '.at / 1e8 | floor' | sort -u | xargs)" '2 3'
+}
+
 @test "a lasting stall reaches the reads of a file outside the run's directory" {
 	stall '"after":"read","file":"/etc/passwd","delay":"2ms","for":"9s"'
 	netfault --hosts --seed 1 --plan plan --trace trace -n 'n1=sleep 9' --client 'c1=seq 30 | while read -r n; do read -r n </etc/passwd; done'

@@ -13,25 +13,30 @@ static struct cluster *cluster_of(const struct stalls *s)
 
 /* --- The start and the end of a run --- */
 
+/* The fault model does not know of stalls, so a planned heal becomes their duration.  Returns 0 if the stall never ends. */
+static uint64_t duration_of(const struct net_options *options, const struct fault_order *stall)
+{
+	size_t count;
+	const struct fault_order *orders = net_orders(options, &count);
+	uint64_t for_ns = stall->for_ns ? stall->for_ns : options->faults.model.heal_after_ns;
+
+	for (const struct fault_order *o = orders; stall->id && o < orders + count; o++) {
+		const bool is_later = o->at_ns > stall->at_ns || (o->at_ns == stall->at_ns && o > stall);
+
+		if (o->kind == FAULT_ORDER_HEAL && o->id == stall->id && is_later)
+			for_ns = least(for_ns ? for_ns : FAULT_NEVER, later(1, o->at_ns - stall->at_ns));
+	}
+	return for_ns;
+}
+
 static void add_planned(struct stalls *s, const struct fault_order *given, const struct net_place *place)
 {
 	struct planned_stall *p = &s->planned[s->planned_count++];
 
 	*p = (struct planned_stall){ .order = *given, .place = place };
 	p->order.nodes = triggers_resolve_nodes(cluster_of(s)->network.traffic->net, cluster_of(s)->network.seed, given);
-	if (!fault_is_single_stall(given) && !given->for_ns)
-		p->order.for_ns = cluster_of(s)->run->options->faults.model.heal_after_ns;
-}
-
-/* The fault model does not know of stalls, so a planned heal becomes their duration. */
-static void apply_heal(struct stalls *s, const struct fault_order *heal)
-{
-	for (struct planned_stall *p = s->planned; heal->id && p < s->planned + s->planned_count; p++) {
-		struct fault_order *o = &p->order;
-
-		if (o->id == heal->id && o->at_ns <= heal->at_ns && !fault_is_single_stall(o))
-			o->for_ns = least(o->for_ns ? o->for_ns : FAULT_NEVER, later(1, heal->at_ns - o->at_ns));
-	}
+	if (!fault_is_single_stall(given))
+		p->order.for_ns = duration_of(cluster_of(s)->run->options, given);
 }
 
 static int compare_times(const void *one, const void *other)
@@ -62,9 +67,6 @@ void stalls_open(struct stalls *s, struct disks *disks)
 	for (size_t i = 0; i < count; i++)
 		if (orders[i].kind == FAULT_ORDER_STALL)
 			add_planned(s, &orders[i], o->faults.replayed ? NULL : &o->faults.place[i]);
-	for (size_t i = 0; i < count; i++)
-		if (orders[i].kind == FAULT_ORDER_HEAL)
-			apply_heal(s, &orders[i]);
 	stable_sort(s->planned, s->planned_count, sizeof(*s->planned), compare_times);
 }
 
