@@ -7,7 +7,7 @@
  * A send has already happened at its first report.
  *
  * In a run with stalls, the simtime of any node or client also reports each call at which a thread can stall, with `is_stall`.
- * These reports have their own ids, and no FAULT_DURING.
+ * These reports have their own ids, and no FAULT_DURING.  Their path may also be empty, or a name such as <pipe>.
  *
  * A report takes no virtual time.  Unless its verdict has a fault, the run is the same as without it.
  */
@@ -38,10 +38,10 @@ struct call_report {
 	enum fault_call call;
 	enum fault_moment moment;
 	int32_t process;                /* BEFORE: the caller's virtual id */
-	bool spans_pages;               /* BEFORE: the write is longer than a page */
+	uint64_t bytes;                 /* BEFORE: the length of a write */
 	bool has_failed;                /* AFTER */
 	bool is_stall;
-	struct call_caller caller;      /* with is_stall, whose path may also be empty, or a name such as <pipe> */
+	struct call_caller caller;      /* BEFORE: its names are set only with is_stall */
 	/* BEFORE: the absolute path, and the new path of a rename.  Each ends with a NUL, and so does the report. */
 	char paths[2 * PATH_MAX];
 };

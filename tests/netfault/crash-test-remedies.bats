@@ -38,9 +38,13 @@ exchange='/usr/bin/python3 -IS -c "import ctypes; assert not ctypes.CDLL(None).s
 	local test=(crash_test --setup 'echo old >f' --check "$atomic" -- /usr/bin/python3 -IS -c)
 	run -1 "${test[@]}" "$start; print('new', file=t); os.fsync(t); $end"
 	assert_line --regexp "remedy  't' is written after its fsync: .*if the program buffers its output"
-	run -1 crash_test --setup ': >f' --check '[ $FAULTLINE_EXITED = 0 ] || grep -q end f' -- /usr/bin/python3 -IS -c \
-		"import os; f = open('f', 'a'); f.write('x' * 9000); f.write('end'); os.fsync(f); f.close()"
-	assert_line --partial 'if the program buffers its output'
+	for mode in a r+; do
+		run -1 crash_test --setup 'seq 9000 >f' --check '[ $FAULTLINE_EXITED = 0 ] || grep -q end f' -- /usr/bin/python3 -IS -c \
+			"import os; f = open('f', '$mode'); f.write('x' * 9000); f.write('end'); os.fsync(f); f.close()"
+		assert_line --partial 'if the program buffers its output'
+	done
+	run -1 "${test[@]}" "$start; import threading; threading.Timer(1, os.write, (t.fileno(), b'new')).start(); os.fsync(t); os.rename('t', 'f')"
+	assert_line --regexp "remedy  'f' is written after the rename: .*before the rename$"
 	run -1 crash_test --setup 'seq 9000 >f' --check '[ $FAULTLINE_EXITED = 0 ] || grep -q end f' -- /usr/bin/python3 -IS -c \
 		"import os; f = os.open('f', os.O_WRONLY | os.O_APPEND); os.write(f, b'x'); os.fsync(f); os.write(f, b'end')"
 	assert_line --regexp "remedy  'f' is written after its fsync: .*before reporting success$"

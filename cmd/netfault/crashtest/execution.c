@@ -198,10 +198,9 @@ static struct program_call parse_call(const struct execution *p, const struct ca
 	struct stat st;
 
 	c.at_ns = report->now_ns;
-	c.process = report->process;
+	c.thread = report->caller.thread;
+	c.bytes = report->bytes;
 	c.is_during_flush = is_being_flushed(p, c.path);
-	if ((c.type == FAULT_CALL_FLUSH || c.type == FAULT_CALL_WRITE) && !lstat(path, &st))
-		c.file_bytes = st.st_size;
 	c.is_elsewhere = *path && !path_below(path, files) && !path_below(new_path, files);
 	if (c.type == FAULT_CALL_RENAME || c.type == FAULT_CALL_UNLINK)
 		c.is_directory = !lstat(path, &st) && S_ISDIR(st.st_mode);

@@ -19,8 +19,8 @@ struct program_call {
 	enum fault_call type;
 	const char *path, *new_path;
 	uint64_t at_ns;                 /* on the clock of the journal */
-	int process;
-	off_t file_bytes;               /* of a flush or write: the length of its file before the call */
+	int thread;
+	uint64_t bytes;                 /* of a write */
 	bool is_during_flush;           /* of its file, by another thread */
 	bool is_elsewhere;              /* it has no path in the directory */
 	bool is_directory;

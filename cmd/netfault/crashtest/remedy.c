@@ -98,20 +98,18 @@ static struct late_writes find_late_writes(const struct crash_evidence *e, const
 	return (struct late_writes){ 0 };
 }
 
-/* A buffer delays one write of the flushing process.  The flush then finds nothing new, or whole buffers. */
+/* A buffer delays one write of the flushing thread.  The flush then finds nothing new, or follows the write of a full buffer. */
 static bool suggests_buffer(const struct crash_evidence *e, struct late_writes late)
 {
-	const struct program_call *first_write = NULL;
-
-	if (late.count != 1 || late.first->process != late.flush->process || late.first->is_during_flush)
+	if (late.count != 1 || late.first->thread != late.flush->thread || late.first->is_during_flush)
 		return false;
 	for (const struct program_call *c = late.flush; c-- > e->call && !is_call(c, FAULT_CALL_FLUSH, late.flush->path);) {
 		if (is_call(c, FAULT_CALL_CREATE, late.flush->path) || is_call(c, FAULT_CALL_TRUNCATE, late.flush->path))
 			break;
 		if (is_call(c, FAULT_CALL_WRITE, late.flush->path))
-			first_write = c;
+			return c->bytes >= BUFFER_BYTES_MIN;
 	}
-	return !first_write || late.flush->file_bytes >= first_write->file_bytes + BUFFER_BYTES_MIN;
+	return true;
 }
 
 /* True if the last of the calls before `end` that concern the file's data is its flush. */
@@ -218,7 +216,7 @@ const char *remedy_for_kill(const struct crash_evidence *e)
 		return rename_on_one_device(failed);
 	if (last->type == FAULT_CALL_RENAME && changes_data(next, path))
 		return scratch_text("'%s' is written after the rename: finish the writes, and fsync '%s' before the rename%s", path, last->path,
-				    next->process == last->process ? BUFFER_HINT : "");
+				    next->thread == last->thread ? BUFFER_HINT : "");
 	if (next->type == FAULT_CALL_MODE)
 		return scratch_text("set the mode of '%s' before the file gets that name: when you create it, or before a rename", path);
 	if (last->type == FAULT_CALL_UNLINK || last->type == FAULT_CALL_RENAME)

@@ -55,6 +55,7 @@ static bool begin(const struct thread *t, struct point *point, enum fault_call c
 
 	*point = (struct point){ .id = ++calls, .call = call };
 	report.process = t->process->id;
+	report.caller.thread = t->id;
 	verdict = send_report(point, FAULT_BEFORE, path, new_path);
 	point->is_followed = verdict.follows;
 	return verdict.tears;
@@ -130,7 +131,7 @@ long points_begin_write(struct thread *t, struct point *point, const struct file
 
 	if (!is_watched(FAULT_CALL_WRITE) || !w->bytes || !read_path(t, (int)w->fd, path))
 		return 0;
-	report.spans_pages = w->bytes > BLOCK_BYTES;
+	report.bytes = w->bytes;
 	if (begin(t, point, FAULT_CALL_WRITE, path, "") && !point->error)
 		return tear(t, *w, as);
 	return -point->error;

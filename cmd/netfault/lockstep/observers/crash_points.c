@@ -4,7 +4,7 @@
 #include "lib/format/plan/plan.h"
 #include "cmd/netfault/sandbox/scratch.h"
 
-enum { WARNINGS_MAX = 10 };
+enum { WARNINGS_MAX = 10, PAGE_BYTES = 4096 };
 
 /* Returns NULL unless the process is a node on a host. */
 static struct host_calls *calls_of(const struct crash_points *points, const struct process *p)
@@ -129,7 +129,7 @@ static void begin_call(struct crash_points *points, const struct process *p, con
 	struct host_calls *calls = calls_of(points, p);
 	struct file_call c = {
 		.id = report->id, .at_ns = at_ns, .type = report->call, .node = p->index, .process = report->process,
-		.path = disk_relative_path(points->disks, report->paths), .spans_pages = report->spans_pages,
+		.path = disk_relative_path(points->disks, report->paths), .spans_pages = report->bytes > PAGE_BYTES,
 		.new_path = disk_relative_path(points->disks, report->paths + strlen(report->paths) + 1),
 	};
 
