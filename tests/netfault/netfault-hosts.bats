@@ -48,6 +48,32 @@ messages() {
 	assert_equal "$(grep at= <<<"$output" | sort -t= -k2 | cut -d: -f1 | xargs)" 'n1 n2 n3 c1'
 }
 
+@test "hosts that listen first can connect to each other at their start, also without a delay" {
+	cat >mesh.c <<-'.'
+		#include <arpa/inet.h>
+		#include <unistd.h>
+		int main(int count, char **peer)
+		{
+			struct sockaddr_in at = { AF_INET, htons(80) };
+			int listener = socket(AF_INET, SOCK_STREAM, 0);
+			if (bind(listener, (void *)&at, sizeof(at)) || listen(listener, 9))
+				return 1;
+			while (--count && inet_pton(AF_INET, peer[count], &at.sin_addr))
+				if (connect(socket(AF_INET, SOCK_STREAM, 0), (void *)&at, sizeof(at)))
+					return 1;
+			return pause();
+		}
+	.
+	cc -o mesh mesh.c
+	local mesh=(--until 1s -n 3 -- "$PWD/mesh" 10.0.0.{1,2,3})
+	for delay in 0 20us 200us; do
+		run -0 netfault --hosts --seeds 1-10 --delay $delay "${mesh[@]}"
+	done
+	hosts --delay 0 --trace trace "${mesh[@]}"
+	netfault --hosts --replay trace --trace again "${mesh[@]}"
+	assert_equal "$(tail -n +2 again)" "$(tail -n +2 trace)"
+}
+
 @test "options for JSON nodes or real time are refused with --hosts" {
 	for option in '--drain 1s' '--requests 1' '--fault-chain 2' --maelstrom '--service lin-kv' \
 		'--workload echo' '--listen unix:x' '--peer p=unix:x' '--tcp 0=unix:x' --supervise; do

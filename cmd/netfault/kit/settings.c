@@ -96,3 +96,13 @@ bool net_has_stalls(const struct net_options *o)
 			return true;
 	return o->faults.model.nemesis & FAULT_NEMESIS_STALL || (o->faults.replayed && trace_replay_has_stalls(o->faults.replayed));
 }
+
+bool net_has_short_delay(const struct net_options *o)
+{
+	const struct fault_settings *links = &o->faults.model.settings;
+	const bool has_minimum = links->delay.distribution != FAULT_NORMAL && links->delay.distribution != FAULT_EXPONENTIAL;
+
+	if (o->faults.replayed)
+		return trace_replay_has_short_delay(o->faults.replayed);
+	return o->virtual_time.hosts && links->set & FAULT_SET_DELAY && (!has_minimum || links->delay.a_ns < NET_START_SPREAD_NS);
+}

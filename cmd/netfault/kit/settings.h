@@ -218,6 +218,10 @@ const struct fault_order *net_orders(const struct net_options *, size_t *count);
 /* True if threads can stall in this run.  simtime then traps more calls, even if none stalls. */
 bool net_has_stalls(const struct net_options *);
 
+enum { NET_START_SPREAD_NS = 200000 };  /* between the starts of the first host and the last */
+/* True if --delay lets a packet between hosts take less than that. */
+bool net_has_short_delay(const struct net_options *);
+
 /* Under simtime, CLOCK_MONOTONIC shows this at the start of a run. */
 #define NET_SIMTIME_START_NS UINT64_C(1000000000000)
 

@@ -78,11 +78,13 @@ void party_schedule(struct party *p)
 
 /* --- Starts and exits --- */
 
-/* Many servers seed their timeouts from the clock.  The hosts keep their order, which a script may rely on. */
+/*
+ * Many servers seed their timeouts from the clock.  A script may rely on the order of the hosts, and on each of them
+ * listening before the first packet of another arrives.
+ */
 static uint64_t start_delay_ns(const struct party *p)
 {
-	enum { SPREAD_NS = 200000 };
-	const uint64_t slot_ns = SPREAD_NS / p->all->count;
+	const uint64_t slot_ns = net_has_short_delay(p->all->run->options) ? 1 : NET_START_SPREAD_NS / p->all->count;
 	const struct fault_stream s = fault_stream(p->all->cluster->network.seed, "start", p->end.name, strlen(p->end.name), "", 0);
 
 	if (!p->all->run->options->virtual_time.hosts)

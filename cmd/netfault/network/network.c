@@ -83,7 +83,7 @@ static char *name_from_faults(struct network *r, struct fault_options *f, size_t
 static struct trace *open_trace(const struct net_options *o, const struct fault_options *f)
 {
 	struct trace_header header = {
-		.seed = f->seed, .lockstep = o->lockstep, .stalls = net_has_stalls(o),
+		.seed = f->seed, .lockstep = o->lockstep, .stalls = net_has_stalls(o), .short_delay = net_has_short_delay(o),
 		.nodes = f->nodes, .node_count = f->node_count - o->topology.proxies,
 		.command = o->topology.argv, .options = o->faults.given,
 	};

@@ -20,7 +20,7 @@ struct trace_replay {
 	uint64_t seed;
 	char version[VERSION_BYTES_MAX + 1];
 	char start[OPTION_BYTES];
-	bool chained, has_ready, has_stalls;
+	bool chained, has_ready, has_stalls, has_short_delay;
 	uint64_t ready_ns;
 	struct trace_index messages;
 	char why[WHYS_MAX][TRACE_WHY_BYTES_MAX + 1];
@@ -198,11 +198,11 @@ static bool has_chain(const struct trace_event *header)
 	return length[strspn(length, "0")] != '\0';
 }
 
-static bool has_stalls(const struct trace_event *header)
+static bool has_flag(const struct trace_event *header, const char *name)
 {
 	struct wire_value field;
 
-	wire_fields((const char *const[]){ "stalls", NULL }, header->json, &field);
+	wire_fields((const char *const[]){ name, NULL }, header->json, &field);
 	return wire_true(&field);
 }
 
@@ -214,7 +214,8 @@ static int read_event(struct reading *r)
 		if (!wire_string(&r->ev->version, r->replay->version, VERSION_BYTES_MAX))
 			*r->replay->version = '\0';
 		r->replay->chained = has_chain(r->ev);
-		r->replay->has_stalls = has_stalls(r->ev);
+		r->replay->has_stalls = has_flag(r->ev, "stalls");
+		r->replay->has_short_delay = has_flag(r->ev, "short_delay");
 		find_option(r->ev, "--start", r->replay->start);
 		return 0;
 	case TRACE_SEND:
@@ -290,6 +291,11 @@ const char *trace_replay_start(const struct trace_replay *replay)
 bool trace_replay_has_stalls(const struct trace_replay *replay)
 {
 	return replay->has_stalls;
+}
+
+bool trace_replay_has_short_delay(const struct trace_replay *replay)
+{
+	return replay->has_short_delay;
 }
 
 bool trace_replay_has_ready(const struct trace_replay *replay)

@@ -66,6 +66,7 @@ struct trace_header {
 	uint64_t seed;
 	bool lockstep;
 	bool stalls;                    /* the programs run so that their threads can stall */
+	bool short_delay;               /* the hosts start only nanoseconds apart, because a packet can be that fast */
 	const char *const *nodes;
 	size_t node_count;
 	char *const *command;           /* NULL at the end; NULL: none */
@@ -208,6 +209,7 @@ const char *trace_replay_start(const struct trace_replay *);
 bool trace_replay_chained(const struct trace_replay *);
 /* As in struct trace_header. */
 bool trace_replay_has_stalls(const struct trace_replay *);
+bool trace_replay_has_short_delay(const struct trace_replay *);
 /* True if the trace has a `ready` event. */
 bool trace_replay_has_ready(const struct trace_replay *);
 /* Returns its faults as a plan, without those that end others by time.  Their times count from `ready`, if any. */

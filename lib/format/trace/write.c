@@ -386,6 +386,8 @@ static void put_header(struct buf *b, const struct trace_header *h)
 	buf_printf(b, "\"seed\":%ju,\"lockstep\":%s", (uintmax_t)h->seed, h->lockstep ? "true" : "false");
 	if (h->stalls)
 		buf_puts(b, ",\"stalls\":true");
+	if (h->short_delay)
+		buf_puts(b, ",\"short_delay\":true");
 	put_words(b, "command", (const char *const *)h->command, SIZE_MAX);
 	put_words(b, "nodes", h->nodes, h->node_count);
 	put_words(b, "options", h->options, SIZE_MAX);
