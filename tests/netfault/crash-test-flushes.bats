@@ -74,7 +74,27 @@ logs=(--setup ': >log' --check '! grep -avxFf log "$FAULTLINE_STDOUT"' --)
 		assert polls < 10000
 	.
 	run -0 crash_test --point 1 --check true -- "${program[@]}" 1 'os.stat("f")'
+	assert_line --partial 'Not exhaustive: overlapping writes and flushes beside a thread that spins or polls'
 	run -0 crash_test --point 1 --check true -- "${program[@]}" 100000 'os.write(log, b".")'
+}
+
+@test "a write still takes time after a thread has polled, and while another opens files" {
+	python_program <<-'.'
+		fd = os.open("f", os.O_WRONLY)
+		if not os.fork():
+		    for _ in range(10):
+		        os.write(fd, b"x")
+		    os._exit(0)
+		while not os.waitpid(-1, os.WNOHANG)[0]:
+		    os.stat("f")
+		os.fsync(fd)
+		os.write(fd, b"x")
+		threading.Thread(target=os.write, args=(fd, b"end")).start()
+		for _ in range(100):
+		    os.close(os.open("f", os.O_RDONLY))
+		os.fsync(fd)
+	.
+	run -1 crash_test --setup ': >f' --check '[ $FAULTLINE_EXITED = 0 ] || grep -q end f' -- "${program[@]}"
 }
 
 @test "the flush of a directory does not cover a rename that has not returned" {
@@ -185,5 +205,5 @@ host_can_lose() {
 	.
 	cc -pthread -o spin spin.c
 	run -0 crash_test --point 200 --check true -- ./spin
-	assert_line --partial 'Not exhaustive: overlapping writes and flushes after a thread has spun'
+	assert_line --partial 'Not exhaustive: overlapping writes and flushes beside a thread that spins'
 }

@@ -12,13 +12,14 @@ enum {
 	QUICK_CHANGE_NS = 10000,
 	BUDGET_NS = 50000000,
 	BUDGET_SHARE = 8,               /* the budget grows by this part of the elapsed time */
-	/* A thread that polls would make thousands of calls during each change.  Beyond a budget, a few calls end the change. */
-	QUICK_CHANGE_CALLS = 16,
-	BUDGET_CALLS = 2000,
-	CALLS_PER_POINT = 50,           /* a crash point costs much more than another call */
+	/* Each call costs real time, so a change also ends after so many calls of other threads.  Such a change is busy. */
+	CHANGE_CALLS = 1000,
+	QUICK_CHANGE_CALLS = 16,        /* after a series of busy changes, which indicates a thread that polls */
+	BUSY_CHANGES_MAX = 4,
 };
 
-static uint64_t spent_ns, spent_calls;
+static uint64_t spent_ns;
+static uint64_t busy_changes;           /* since the other threads were last idle during a change */
 static bool has_met_spin;
 
 static bool is_flushing(const struct thread *t)
@@ -56,13 +57,25 @@ void overlap_limit_changes(void)
 			limit_deadline(t);
 }
 
+/* Otherwise any number of small writes would fit into a long one. */
+static void shorten_long_writes(uint64_t skipped_ns)
+{
+	for (struct thread *t = tasks.threads; t; t = t->next)
+		if (is_changing(t) && t->wait.deadline_ns > deadline_after(CHANGE_NS))
+			t->wait.deadline_ns = later(t->wait.deadline_ns - skipped_ns, deadline_after(CHANGE_NS));
+}
+
 void overlap_skip_idle_time(void)
 {
 	for (struct thread *t = tasks.threads; t && sim.disk && !sim.host; t = t->next) {
+		const uint64_t skipped_ns = later(t->wait.deadline_ns, sched.now_ns) - sched.now_ns;
+
 		if (!is_changing(t) || schedule_due(t) < t->wait.deadline_ns)
 			continue;
-		spent_ns -= earlier(spent_ns, earlier(CHANGE_NS, t->wait.deadline_ns - sched.now_ns));
+		spent_ns -= earlier(spent_ns, earlier(CHANGE_NS, skipped_ns));
+		busy_changes = 0;
 		t->wait.deadline_ns = sched.now_ns;
+		shorten_long_writes(skipped_ns);
 		return;
 	}
 }
@@ -108,8 +121,12 @@ static void delay_change(struct thread *t)
 	const uint64_t change_ns = spent_ns < BUDGET_NS + sched.now_ns / BUDGET_SHARE ? CHANGE_NS : QUICK_CHANGE_NS;
 	const uint64_t duration_ns = has_met_spin ? 0 : duration_of(t, change_ns);
 
-	if (!duration_ns || !may_others_run(t, deadline_after(duration_ns)))
+	if (!duration_ns)
 		return;
+	if (!may_others_run(t, deadline_after(duration_ns))) {
+		busy_changes = 0;
+		return;
+	}
 	spent_ns += change_ns;
 	wait_begin(t, WAIT_DISK, deadline_after(duration_ns));
 	limit_deadline(t);
@@ -117,12 +134,17 @@ static void delay_change(struct thread *t)
 
 void overlap_begin_call(struct thread *caller, bool has_point)
 {
+	const bool is_polling = busy_changes >= BUSY_CHANGES_MAX;
+
 	for (struct thread *t = tasks.threads; t; t = t->next) {
-		if (!is_changing(t) || ++t->wait.calls_meanwhile <= QUICK_CHANGE_CALLS)
+		if (!is_changing(t) || t->wait.deadline_ns <= sched.now_ns)
 			continue;
-		spent_calls += has_point ? CALLS_PER_POINT : 1;
-		if (spent_calls > BUDGET_CALLS)
-			t->wait.deadline_ns = earlier(t->wait.deadline_ns, sched.now_ns);
+		if (++t->wait.calls_meanwhile < (is_polling ? QUICK_CHANGE_CALLS : CHANGE_CALLS))
+			continue;
+		t->wait.deadline_ns = sched.now_ns;
+		busy_changes++;
+		if (is_polling)
+			journal_note_gap(GAP_OVERLAP);
 	}
 	if (has_point)
 		delay_change(caller);

@@ -19,7 +19,7 @@ const char *unsynced_gap_text(enum unsynced_gap gap)
 		[GAP_OWNER] = "lost changes of owner",
 		[GAP_TIMES] = "lost changes of timestamps",
 		[GAP_EXTENDED_ATTRIBUTES] = "extended attributes",
-		[GAP_OVERLAP] = "overlapping writes and flushes after a thread has spun for a second",
+		[GAP_OVERLAP] = "overlapping writes and flushes beside a thread that spins or polls",
 	};
 
 	return texts[gap];
