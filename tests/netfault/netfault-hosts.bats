@@ -66,8 +66,9 @@ messages() {
 	.
 	cc -o mesh mesh.c
 	local mesh=(--until 1s -n 3 -- "$PWD/mesh" 10.0.0.{1,2,3})
-	for delay in 0 20us 200us; do
-		run -0 netfault --hosts --seeds 1-10 --delay $delay "${mesh[@]}"
+	plan '0s link "link":"*<>*","delay":"20us"'
+	for delay in --delay={0,20us,200us} '--link=*<>*:delay=20us' --plan=plan; do
+		run -0 netfault --hosts --seeds 1-10 "$delay" "${mesh[@]}"
 	done
 	hosts --delay 0 --trace trace "${mesh[@]}"
 	netfault --hosts --replay trace --trace again "${mesh[@]}"

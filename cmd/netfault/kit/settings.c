@@ -97,12 +97,22 @@ bool net_has_stalls(const struct net_options *o)
 	return o->faults.model.nemesis & FAULT_NEMESIS_STALL || (o->faults.replayed && trace_replay_has_stalls(o->faults.replayed));
 }
 
+static bool sets_short_delay(const struct fault_settings *s)
+{
+	enum { DEVIATIONS = 6 };
+	const uint64_t spread_ns = s->delay.distribution == FAULT_NORMAL ? DEVIATIONS * s->delay.b_ns : 0;
+
+	return s->set & FAULT_SET_DELAY && (s->delay.distribution == FAULT_EXPONENTIAL || s->delay.a_ns < NET_START_SPREAD_NS + spread_ns);
+}
+
 bool net_has_short_delay(const struct net_options *o)
 {
-	const struct fault_settings *links = &o->faults.model.settings;
-	const bool has_minimum = links->delay.distribution != FAULT_NORMAL && links->delay.distribution != FAULT_EXPONENTIAL;
+	const struct fault_options *f = &o->faults.model;
+	bool is_short = sets_short_delay(&f->settings);
 
 	if (o->faults.replayed)
 		return trace_replay_has_short_delay(o->faults.replayed);
-	return o->virtual_time.hosts && links->set & FAULT_SET_DELAY && (!has_minimum || links->delay.a_ns < NET_START_SPREAD_NS);
+	for (size_t i = 0; i < f->order_count; i++)
+		is_short |= !f->orders[i].at_ns && sets_short_delay(&f->orders[i].settings);
+	return o->virtual_time.hosts && is_short;
 }

@@ -219,7 +219,7 @@ const struct fault_order *net_orders(const struct net_options *, size_t *count);
 bool net_has_stalls(const struct net_options *);
 
 enum { NET_START_SPREAD_NS = 200000 };  /* between the starts of the first host and the last */
-/* True if --delay lets a packet between hosts take less than that. */
+/* True if a packet between hosts can take less than that at the start of the run. */
 bool net_has_short_delay(const struct net_options *);
 
 /* Under simtime, CLOCK_MONOTONIC shows this at the start of a run. */
