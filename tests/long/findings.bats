@@ -14,6 +14,8 @@ symptom() {
 	*revokes*) echo 'lease revoked early' ;;
 	*'wrong data'*) echo 'never written' ;;
 	*crashes*) echo 'killed by signal 11' ;;
+	*truncates*) echo 'the database is damaged' ;;
+	*ingesting*) echo 'a snapshot has changed' ;;
 	*cycle*) echo 'dependency cycle' ;;
 	*) fail "no symptom is known for: $1" ;;
 	esac
@@ -24,8 +26,13 @@ version_of() {
 }
 
 # is_installed COMMAND VERSION: the last path in the command is the server, or its directory.  Redis is in PATH.
+# The libraries are Debian's packages.
 is_installed() {
 	local path server
+	case $1 in
+	*'library lmdb'*) [[ $(dpkg-query -W liblmdb0) == *"$2"* ]] && /usr/bin/python3 -Ic 'import lmdb'; return ;;
+	*'library rocksdb'*) [[ $(dpkg-query -W librocksdb7.8) == *"$2"* ]]; return ;;
+	esac
 	# shellcheck disable=SC2016
 	path=$(grep -oE '(\$R|/usr)/[^ ]*' <<<"$1" | tail -n 1)
 	for server in "${path/\$R/$R}"{,/etcd,/postgres,/mariadbd,/beanstalkd} "$(command -v redis-server)"; do
