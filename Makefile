@@ -2,7 +2,7 @@
 #
 # You can set these variables:
 #
-#     CC CPPFLAGS CFLAGS LDFLAGS    the compiler and its options
+#     CC CPPFLAGS CFLAGS LDFLAGS    the compiler, which must be at least GCC 16 or Clang 22, and its options
 #     PREFIX DESTDIR                where to install
 #     BUILD=DIR                     where to build
 #     LUA_LIBS                      the linker's options for Lua 5.1
@@ -32,6 +32,18 @@ COMMA = ,
 # q TEXT: the text as one word for the shell.
 q = '$(subst ','\'',$(1))'
 
+# is_supported COMPILER: a command that succeeds if the compiler is at least GCC 16 or Clang 22.
+is_supported = echo __GNUC__ __clang_major__ | $(1) -E -P -x c - 2>/dev/null | \
+	awk '$$1 >= 16 || $$2 + 0 >= 22 { supported = 1 } END { exit !supported }'
+
+# Debian 12 and 13 lack GCC 16, so there `make deps` installs Clang 22.
+CLANG = clang-22
+ifeq ($(origin CC),default)
+CC := $(shell for c in cc gcc-16 clang; do $(call is_supported,$$c) && echo $$c && exit; done; echo $(CLANG))
+endif
+# The tests compile their fixtures with the same compiler.
+export CC
+
 # Until `make deps` has installed the compiler, the kernel names the architecture.
 MACHINE := $(shell { $(CC) -dumpmachine || uname -m; } 2>/dev/null)
 # Only glibc defines this macro. The result is empty until `make deps` has installed the compiler.
@@ -47,7 +59,7 @@ WARN = -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer
 # -ffile-prefix-map makes the output independent of the directory of the sources.
 # The linker drops unused sections, so a new function changes only the programs that call it.
 # The other programs keep their cached test results.
-BASE_CFLAGS = -std=c11 -D_GNU_SOURCE -I. -DFAULTLINE_VERSION='"$(VERSION)"' -ffp-contract=off -pthread $(WARN) \
+BASE_CFLAGS = -std=c23 -D_GNU_SOURCE -I. -DFAULTLINE_VERSION='"$(VERSION)"' -ffp-contract=off -pthread $(WARN) \
 	-ffile-prefix-map="$$PWD"=. -ffunction-sections -fdata-sections $(CPPFLAGS)
 SAN_CFLAGS  = $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer)
 ALL_CFLAGS  = $(BASE_CFLAGS) $(SAN_CFLAGS) $(CFLAGS)$(if $(SSL),, -DWITHOUT_TLS)
@@ -107,7 +119,7 @@ uv_PACKAGE      = libuv1-dev
 yaml_PACKAGE    = libyaml-dev
 
 # packages_of LIBRARIES: the packages that a build with these libraries needs.
-packages_of = gcc libc6-dev $(foreach library,$(1),$($(library)_PACKAGE)) $(filter clang,$(CC))
+packages_of = $(filter gcc gcc-% clang clang-%,$(CC)) libc6-dev $(foreach library,$(1),$($(library)_PACKAGE))
 PACKAGES    = $(call packages_of,$(LIBRARIES)) jq
 
 # Lua 5.1 has a different name on each system.
@@ -152,15 +164,15 @@ $(BUILD)/%.o: %.c $(BUILD)/flags
 
 # This file changes only if the compiler or its flags change. All objects are then compiled again.
 FLAGS = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
+UNSUPPORTED = make: the compiler $(CC) is missing, or older than GCC 16 or Clang 22; without CC, `make deps` installs one
 .PHONY: FORCE
 $(BUILD)/flags: FORCE
+	@$(call is_supported,$(CC)) || { echo $(call q,$(UNSUPPORTED)) >&2; exit 1; }
 	@mkdir -p $(@D)
 	@printf '%s\n' $(call q,$(FLAGS)) 2>/dev/null | cmp -s - $@ || printf '%s\n' $(call q,$(FLAGS)) >$@
 
-# The assembler embeds the player's page, so the compiler does not list these files, and ccache would not notice a change.
-PLAYER_PAGE = cmd/spacetime/player/page
-$(BUILD)/$(PLAYER_PAGE)/assets.o: $(wildcard $(PLAYER_PAGE)/*.html $(PLAYER_PAGE)/*.css $(PLAYER_PAGE)/*.js)
-$(BUILD)/$(PLAYER_PAGE)/assets.o: export CCACHE_DISABLE = 1
+# Debian 12's ccache would not notice a change of an embedded file.
+$(BUILD)/cmd/spacetime/player/page/assets.o: export CCACHE_DISABLE = 1
 
 # ---- Linking ----
 

@@ -33,7 +33,7 @@ CAMPAIGN_SEEDS = $(or $(SEEDS),300)
 
 check-long: releases  ## run all suites at full size with both protocols, then oracle, campaign, repair trial, soak and mutants
 	@$(MAKE) --no-print-directory compile TIERS=long
-	@$(MAKE) $(SUBMAKE) all CC=clang BUILD=$(BUILD)/clang
+	@$(MAKE) $(SUBMAKE) all CC=$(CLANG) BUILD=$(BUILD)/clang
 	@tests/long/container/prepare
 	@$(CHECK) long $(patsubst $(BUILD)/tests/%,%,$(UNITS) $(PEER_UNITS))
 	@tests/lincheck/oracle/compare --lincheck $(BUILD)/bin/lincheck --jobs $$(nproc) 1000000

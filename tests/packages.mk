@@ -1,10 +1,10 @@
 # packages: the Debian packages that the tests need, besides those of the build. The Makefile includes this file.
 
-# The examples of the manual use parallel and openssl.
-CHECK_PACKAGES = bats bats-assert bats-support libcmocka-dev python3 socat mandoc cmark-gfm groff-base libxml2-utils \
+# The examples of the manual use cc, parallel and openssl.
+CHECK_PACKAGES = gcc bats bats-assert bats-support libcmocka-dev python3 socat mandoc cmark-gfm groff-base libxml2-utils \
 	procps iproute2 netbase bsdextrautils openssl parallel patch
 
-PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go nodejs ruby default-jdk-headless \
+PEERS_PACKAGES = git g++ $(CLANG) libc6-dev-arm64-cross pkg-config gdb golang-go nodejs ruby default-jdk-headless \
 	zsh fish gnuplot-nox curl openssh-server openssh-client mosquitto mosquitto-clients redis-server postgresql \
 	nginx-light haproxy nutcracker memcached libmemcached-dev libmemcached-tools python3-pylibmc python3-pymemcache \
 	python3-uhashring python3-redis node-redis librdkafka1 sqlite3 prometheus prometheus-node-exporter chromium \
@@ -14,8 +14,8 @@ PEERS_PACKAGES = git g++ clang libc6-dev-arm64-cross pkg-config gdb golang-go no
 
 # The headers that the C files under tests include.
 TEST_HEADERS  = libcmocka-dev libmemcached-dev
-FUZZ_PACKAGES = clang libclang-rt-14-dev
-LINT_PACKAGES = git ccache shellcheck flake8 mypy clang-tidy eslint node-css-tree
+FUZZ_PACKAGES = $(CLANG) libclang-rt-22-dev
+LINT_PACKAGES = git ccache shellcheck flake8 mypy $(CLANG) clang-tidy-22 eslint node-css-tree
 
 .PHONY: check-deps peers-deps lint-deps list-packages
 
@@ -24,6 +24,8 @@ check-deps:
 
 peers-deps:
 	@tests/tools/packages $(PACKAGES) $(CHECK_PACKAGES) $(PEERS_PACKAGES)
+	@node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' || \
+		{ echo "make: these tests need Node.js 26 or later in PATH, not $$(node --version)" >&2; exit 1; }
 
 lint-deps:
 	@tests/tools/packages $(PACKAGES) $(TEST_HEADERS) $(LINT_PACKAGES)

@@ -20,7 +20,7 @@ static inline void check(bool holds, const char *condition)
 }
 
 /* A target that is linked with --wrap=die fails if the code under test exits. */
-void __wrap_die(int status, const char *fmt, ...);
+void __wrap_die(int status, const char *fmt, ...); /* NOLINT(clang-diagnostic-reserved-identifier): the linker chooses the name */
 /* Every record is taken, with a key or without, so nothing may end the process. */
 void __wrap_die(int status, const char *fmt, ...)
 {

@@ -21,7 +21,7 @@ setup_file() {
 	mkdir "$share/bin"
 	cp "$bin/simtime" "$bin/netfault" "$share/bin"
 	cp "$built" "$share/bin" 2>/dev/null ||
-		${CC:-cc} -std=c11 -D_GNU_SOURCE -o "$share/bin/docker" "$top/tests/fixtures/nodes/docker.c"
+		${CC:-cc} -std=c23 -D_GNU_SOURCE -o "$share/bin/docker" "$top/tests/fixtures/nodes/docker.c"
 	chmod -R a+rX "$share"
 }
 

@@ -19,7 +19,7 @@ install_node() {
 	if built=$(built_fixture "${BUILD:-$BATS_TEST_DIRNAME/../../build}" "fixtures/nodes/$1"); then
 		cp "$built" "$target"
 	else
-		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -I "$BATS_TEST_DIRNAME/../.." -o "$target" \
+		${CC:-cc} -std=c23 -D_GNU_SOURCE -O1 -I "$BATS_TEST_DIRNAME/../.." -o "$target" \
 			"$BATS_TEST_DIRNAME/../fixtures/nodes/$1.c"
 	fi
 }

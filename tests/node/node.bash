@@ -251,7 +251,7 @@ lockstep() {
 helper() {
 	local source=$top/tests/${1%.so}.c made=$BATS_FILE_TMPDIR/${1##*/}
 	if ! built_fixture "$build" "$1"; then
-		[ -x "$made" ] || ${CC:-cc} -std=c11 -D_GNU_SOURCE -I"$top" -O1 -o "$made" "$source" "${@:2}" && echo "$made"
+		[ -x "$made" ] || ${CC:-cc} -std=c23 -D_GNU_SOURCE -I"$top" -O1 -o "$made" "$source" "${@:2}" && echo "$made"
 	fi
 }
 

@@ -90,9 +90,47 @@ headers_of() (
 
 @test "make TOOL checks only the packages of the named tools" {
 	run -0 build --dry-run hashring
-	assert_line --regexp '^tests/tools/packages gcc libc6-dev libjansson-dev libsodium-dev libyaml-dev( +clang)? *$'
+	assert_line --regexp '^tests/tools/packages +((gcc|clang)[^ ]* )?libc6-dev libjansson-dev libsodium-dev libyaml-dev *$'
 	run -0 build --dry-run lincheck kv-redis
-	assert_line --regexp '^tests/tools/packages gcc libc6-dev liblua5.1-0-dev libsodium-dev( +clang)? *$'
+	assert_line --regexp '^tests/tools/packages +((gcc|clang)[^ ]* )?libc6-dev liblua5.1-0-dev libsodium-dev *$'
+}
+
+# fake_compiler NAME GNUC CLANG_MAJOR: adds a program to PATH that expands these two macros.
+fake_compiler() {
+	mkdir -p compilers
+	cat >"compilers/$1" <<-END
+		#!/bin/sh
+		[ "\$1" = -E ] && sed 's/__GNUC__/$2/; s/__clang_major__/${3:-&}/'
+	END
+	chmod +x "compilers/$1"
+	PATH=$PWD/compilers:$PATH
+}
+
+@test "without CC, make chooses a supported compiler, or has Clang 22 installed" {
+	unset CC
+	fake_compiler cc 15
+	fake_compiler gcc-16 0
+	fake_compiler clang 4 21
+	assert_equal "$(variable CC)" clang-22
+	run -0 build --dry-run deps
+	assert_line --regexp '^tests/tools/packages clang-22 libc6-dev '
+	fake_compiler clang 4 22
+	assert_equal "$(variable CC)" clang
+	fake_compiler gcc-16 16
+	assert_equal "$(variable CC)" gcc-16
+	fake_compiler cc 17
+	assert_equal "$(variable CC)" cc
+}
+
+@test "a compiler that is too old or missing is refused before anything is compiled" {
+	local compiler
+	fake_compiler old-gcc 15
+	fake_compiler old-clang 4 21
+	for compiler in old-gcc old-clang absent; do
+		run -2 build CC=$compiler
+		assert_line --partial "make: the compiler $compiler is missing, or older than GCC 16 or Clang 22"
+		assert [ ! -e build/lib/base ]
+	done
 }
 
 @test "a terminal shows one line, which counts the steps that remain to be done" {

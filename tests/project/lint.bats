@@ -13,7 +13,7 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	mkdir -p bin lib tests/tools
 	printf 'lint-deps:\nbuild/lint/flags:\n\tmkdir -p build/lint; echo clang -I. \\"-DTOP=\\$$PWD\\" >$@\n' >Makefile
-	for tool in clang-tidy flake8 mypy shellcheck; do
+	for tool in clang-tidy-22 flake8 mypy shellcheck; do
 		cat >bin/$tool <<-'.'
 		#!/bin/bash
 		for file; do
@@ -114,7 +114,7 @@ commit() {
 }
 
 @test "a pass is cached until the file, a header or the configuration changes; a failure is not cached" {
-	sed -i '1a echo >>.git/runs' bin/clang-tidy
+	sed -i '1a echo >>.git/runs' bin/clang-tidy-22
 	echo '#include "lib/new.h"' >lib/new.c
 	echo '#include "sibling.h"' >lib/new.h
 	printf '#ifdef __clang__\n#  include <library.h>\n#endif\n' >lib/sibling.h
@@ -141,7 +141,7 @@ commit() {
 }
 
 @test "a clone in another directory reuses the passes" {
-	sed -i '1a echo >>"$XDG_CACHE_HOME/../runs"' bin/clang-tidy
+	sed -i '1a echo >>"$XDG_CACHE_HOME/../runs"' bin/clang-tidy-22
 	echo fine >lib/new.c
 	tests/tools/lint lib/new.c
 	mkdir clone
@@ -151,7 +151,7 @@ commit() {
 }
 
 @test "a finding in a batch fails only its own file, and only that file is checked again" {
-	sed -i '1a echo >>.git/runs' bin/clang-tidy
+	sed -i '1a echo >>.git/runs' bin/clang-tidy-22
 	echo fine | tee lib/{a,b,c}.c
 	tests/tools/lint lib/{a,b,c}.c
 	assert_equal "$(wc -l <.git/runs)" 1
@@ -169,9 +169,9 @@ commit() {
 	run -1 tests/tools/lint lib/missing.c missing
 	assert_equal "${lines[-1]}" '0 passed, 2 failed'
 	echo fine | tee lib/{a,b}.c
-	sed -i '1a kill -SEGV $$' bin/clang-tidy
+	sed -i '1a kill -SEGV $$' bin/clang-tidy-22
 	run -1 tests/tools/lint lib/{a,b}.c
-	assert_line 'lib/a.c:1:1: clang-tidy failed'
+	assert_line 'lib/a.c:1:1: clang-tidy-22 failed'
 	assert_equal "${lines[-1]}" '0 passed, 2 failed'
 }
 

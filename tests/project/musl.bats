@@ -9,6 +9,8 @@ load ../lib/setup
 # musl-gcc searches only musl's own headers, so those of the libraries and of the kernel get a directory.
 setup() {
 	common_setup
+	(($(gcc -dumpversion | cut -d . -f 1) >= 16)) || skip 'musl-gcc needs GCC 16'
+	export REALGCC=gcc
 	mkdir include
 	ln -s /usr/include/{jansson*.h,lua5.1,lz4.h,sodium{,.h},uv{,.h},yaml.h,linux,asm-generic} include
 	ln -s "/usr/include/$(gcc -print-multiarch)"/{asm,lua5.1-deb-multiarch.h} include

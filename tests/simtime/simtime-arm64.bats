@@ -14,7 +14,7 @@ setup() {
 
 # compiles CLANG-ARGUMENT...
 compiles() {
-	run -0 clang --target=aarch64-linux-gnu -isystem /usr/aarch64-linux-gnu/include -std=c11 -D_GNU_SOURCE -I. \
+	run -0 clang-22 --target=aarch64-linux-gnu -isystem /usr/aarch64-linux-gnu/include -std=c23 -D_GNU_SOURCE -I. \
 		-DFAULTLINE_VERSION='"0"' -Wall -Wextra -Wshadow -Wmissing-prototypes -Werror "$@"
 	assert_output ''
 }

@@ -18,7 +18,7 @@ setup_file() {
 	export top bin share
 	chmod 755 "$share"
 	cp "$bin/simtime" "$bin/netfault" "$share"
-	if [ -x "$built" ]; then cp "$built" "$share"; else ${CC:-cc} -std=c11 -D_GNU_SOURCE -o "$share/docker" "$top/tests/fixtures/nodes/docker.c"; fi
+	if [ -x "$built" ]; then cp "$built" "$share"; else ${CC:-cc} -std=c23 -D_GNU_SOURCE -o "$share/docker" "$top/tests/fixtures/nodes/docker.c"; fi
 	cat >"$share/waits.py" <<-'PY'
 		import os, select, socket, subprocess, threading, time
 

@@ -14,7 +14,7 @@ setup_file() {
 	if [ -x "$built" ] && [ -z "${SAN:-}" ]; then
 		cp "$built" "$BATS_FILE_TMPDIR/processes"
 	else
-		${CC:-cc} -std=c11 -D_GNU_SOURCE -O1 -pthread -o "$BATS_FILE_TMPDIR/processes" "$BATS_TEST_DIRNAME/../fixtures/nodes/processes.c"
+		${CC:-cc} -std=c23 -D_GNU_SOURCE -O1 -pthread -o "$BATS_FILE_TMPDIR/processes" "$BATS_TEST_DIRNAME/../fixtures/nodes/processes.c"
 	fi
 }
 

@@ -148,7 +148,7 @@ static inline void times(struct dice *d, const struct taste *taste, struct model
 	uint32_t at[2 * MODEL_TXNS], n = 2 * h->count;
 
 	for (uint32_t t = 0; t < h->count; t++) {
-		at[2 * t] = 100 * (t + 10) - roll(d, taste->spread);
+		at[2 * (size_t)t] = 100 * (t + 10) - roll(d, taste->spread);
 		at[2 * t + 1] = 100 * (t + 10) + 1 + roll(d, taste->spread);
 	}
 	for (uint32_t i = 0; i < n; i++) {

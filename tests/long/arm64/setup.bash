@@ -12,7 +12,7 @@ build_for_arm64() {
 	local source tool
 	[ "$(uname -m)" = x86_64 ] || skip "these tests emulate arm64 on x86-64"
 	grep -qx ID=debian /etc/os-release || skip "the arm64 packages come from Debian's sources"
-	"$top/tests/tools/packages" gcc-aarch64-linux-gnu qemu-user qemu-system-arm ccache cpio
+	"$top/tests/tools/packages" clang-22 binutils-aarch64-linux-gnu qemu-user qemu-system-arm ccache cpio
 	ARM64_SYSTEM=$("$top/tests/long/arm64/system")
 	export ARM64_SYSTEM QEMU_LD_PREFIX=$ARM64_SYSTEM/root
 	"$top/tests/long/arm64/build" "$arm64_build" "$@"

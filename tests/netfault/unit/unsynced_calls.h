@@ -51,14 +51,14 @@ static inline void log_call(const struct sequence *s, const struct handle *h, co
 /* Half of the offsets are at the boundary of a block. */
 static inline off_t draw_offset(struct sequence *s, unsigned blocks)
 {
-	const off_t at = draw(s, blocks) * BLOCK_BYTES;
+	const off_t at = (off_t)draw(s, blocks) * BLOCK_BYTES;
 
-	return draw(s, 2) ? at : at + draw(s, BLOCK_BYTES / 100) * 100;
+	return draw(s, 2) ? at : at + draw(s, BLOCK_BYTES / 100) * 100L;
 }
 
 static inline off_t draw_length(struct sequence *s)
 {
-	const off_t n = draw(s, 2) ? draw_offset(s, WRITE_BYTES / BLOCK_BYTES) : draw(s, 10) * 100;
+	const off_t n = draw(s, 2) ? draw_offset(s, WRITE_BYTES / BLOCK_BYTES) : draw(s, 10) * 100L;
 
 	return n ? n : BLOCK_BYTES;
 }
@@ -139,12 +139,12 @@ static inline void call_dsync(struct sequence *s, struct handle *h)
 
 static inline void call_direct(struct sequence *s, struct handle *h)
 {
-	const off_t at = draw(s, 4) * BLOCK_BYTES;
+	const off_t at = (off_t)draw(s, 4) * BLOCK_BYTES;
 
 	if (reopen(h, &h->direct, O_DIRECT) < 0 && !s->real)
 		h->direct = 0;          /* tmpfs has O_DIRECT only since Linux 6.6 */
 	else
-		write_at(s, h, h->direct, "O_DIRECT", at, (1 + draw(s, 2)) * BLOCK_BYTES);
+		write_at(s, h, h->direct, "O_DIRECT", at, (off_t)(1 + draw(s, 2)) * BLOCK_BYTES);
 }
 
 static inline void call_truncate(struct sequence *s, struct handle *h)
@@ -217,7 +217,7 @@ static inline void call_store(struct sequence *s, struct handle *h)
 
 static inline void call_msync(struct sequence *s, struct handle *h)
 {
-	const off_t at = draw(s, 2) * BLOCK_BYTES;
+	const off_t at = (off_t)draw(s, 2) * BLOCK_BYTES;
 
 	if (!h->map)
 		return;
@@ -267,7 +267,7 @@ static inline void call_wait(struct sequence *s, struct handle *h)
 	(void)h;
 	log_call(s, NULL, kind < 100 ? "(wait %u ms)" : "(commit)", wait_ms);
 	if (s->real && kind < 100)
-		nanosleep(&(struct timespec){ wait_ms / 1000, wait_ms % 1000 * 1000000 }, NULL);
+		nanosleep(&(struct timespec){ wait_ms / 1000, wait_ms % 1000 * 1000000L }, NULL);
 	else if (s->real)
 		flush_path("..");
 }

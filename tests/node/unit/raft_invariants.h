@@ -298,6 +298,21 @@ static bool is_whole(void)
 	return !s || (s->alive && raft_role(s->raft) != RAFT_LEARNER);
 }
 
+static bool has_config(const struct shell *s, const struct raft_config *config)
+{
+	const struct raft_config *latest = raft_config_latest(s->raft);
+
+	if (latest->count != config->count)
+		return false;
+	for (uint32_t i = 0; i < config->count; i++) {
+		const struct raft_member *a = &latest->member[i], *b = &config->member[i];
+
+		if (strcmp(a->name, b->name) || a->voter != b->voter || a->incarnation != b->incarnation)
+			return false;
+	}
+	return true;
+}
+
 /*
  * All that vote are here and know each other, whatever crashes, none waits to be let in, and no change is on anybody's disk or on its way: the loss of
  * one disk more is what the cluster must stand.  `config` is what was committed last.
@@ -319,7 +334,7 @@ static bool may_lose_disk(int n, const struct raft_config *config)
 			continue;
 		voters++;
 		/* A change that is not committed has taken effect where it is known. */
-		if (!s->alive || raft_role(s->raft) == RAFT_LEARNER || memcmp(raft_config_latest(s->raft), config, sizeof(*config)) ||
+		if (!s->alive || raft_role(s->raft) == RAFT_LEARNER || !has_config(s, config) ||
 		    (s->number != n && !config->member[i].incarnation && !lost->incarnation && !s->disk.met[n]))
 			return false;
 	}

@@ -119,7 +119,7 @@ static bool raft_field(struct packet *p, const char *name, const char *value)
 static const struct scenarios raft_scenarios = {
 	.folder = "tests/node/scenario/raft",
 	.options = {
-		.election_min_ns = 150 * (uint64_t)MS, .election_max_ns = 300 * (uint64_t)MS, .heartbeat_ns = 50 * MS,
+		.election_min_ns = 150 * (uint64_t)MS, .election_max_ns = 300 * (uint64_t)MS, .heartbeat_ns = 50 * (uint64_t)MS,
 		.window_bytes = 1 << 20, .window_messages = 16, .message_bytes = 1 << 16,
 		.pre_vote = true, .check_quorum = true,
 	},

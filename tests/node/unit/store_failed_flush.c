@@ -53,6 +53,8 @@ static void evict_all(void)
 {
 	DIR *d = opendir(dir);
 
+	if (!d)
+		abort();
 	for (struct dirent *e; (e = readdir(d));) {
 		int fd = openat(dirfd(d), e->d_name, O_RDWR);
 

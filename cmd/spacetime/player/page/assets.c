@@ -1,10 +1,22 @@
 /* assets: see assets.h. */
 #include "cmd/spacetime/player/page/assets.h"
 
-#define CONTENTS(file) ".incbin \"cmd/spacetime/player/page/" file "\"\n"
-#define EMBED(name, contents) __asm__(".pushsection .rodata\n.global " #name "\n" #name ":\n" contents ".byte 0\n.popsection")
+const char player_template[] = {
+#embed "player.html" suffix(, 0)
+};
 
-EMBED(player_template, CONTENTS("player.html"));
-EMBED(player_scene_style, CONTENTS("scene.css"));
-EMBED(player_page_style, CONTENTS("player.css"));
-EMBED(player_script, CONTENTS("scene.js") CONTENTS("format.js") CONTENTS("draw.js") CONTENTS("player.js") CONTENTS("main.js"));
+const char player_scene_style[] = {
+#embed "scene.css" suffix(, 0)
+};
+
+const char player_page_style[] = {
+#embed "player.css" suffix(, 0)
+};
+
+const char player_script[] = {
+#embed "scene.js" suffix(,)
+#embed "format.js" suffix(,)
+#embed "draw.js" suffix(,)
+#embed "player.js" suffix(,)
+#embed "main.js" suffix(, 0)
+};

@@ -1,4 +1,4 @@
-/* assets: the page's source files, which the assembler embeds as strings.  The Makefile rebuilds assets.o when one changes. */
+/* assets: the page's source files, as strings. */
 #ifndef SPACETIME_PLAYER_ASSETS_H
 #define SPACETIME_PLAYER_ASSETS_H
 

@@ -293,7 +293,7 @@ static void walk(uint64_t seed)
 	drawn = seed * UINT64_C(0xd1342543de82ef95);
 	picked = 0;
 	for (int i = 0; i < ACTS; i++) {
-		weight[i] = (uint64_t)(acts[i].weight * times[below(6)]);
+		weight[i] = (uint64_t)acts[i].weight * (uint64_t)times[below(6)];
 		if (acts[i].always && !weight[i])
 			weight[i] = (uint64_t)acts[i].weight;
 		sum += weight[i];
