@@ -45,7 +45,7 @@ static void stop_all(struct load *l)
 		adapter_stop(c, false);
 }
 
-static _Noreturn void reject(struct load *l, const struct client *c, const char *why)
+[[noreturn]] static void reject(struct load *l, const struct client *c, const char *why)
 {
 	const char *hint = c->reply.len || l->options->stay ? "" : "; an adapter that reads stdin needs --stay";
 

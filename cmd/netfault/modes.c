@@ -101,18 +101,18 @@ static enum mode mode_of(const struct net_options *o, bool workload)
 	return o->topology.nodes ? REAL : o->topology.peers ? RELAY : o->topology.proxies ? PROXY : WIRE;
 }
 
-_Noreturn static void die_without_nodes(const char *option)
+[[noreturn]] static void die_without_nodes(const char *option)
 {
 	die_usage("--%s needs nodes: give -n COUNT or -n NAME=COMMAND", option);
 }
 
-_Noreturn static void die_of_conflict(const char *option, const char *other)
+[[noreturn]] static void die_of_conflict(const char *option, const char *other)
 {
 	die_usage("--%s and --%s do not go together", option, other);
 }
 
 /* Names the option that selected the mode, or the option that is missing. */
-_Noreturn static void die_of_mode(const char *option, unsigned modes, enum mode mode, const char *clock)
+[[noreturn]] static void die_of_mode(const char *option, unsigned modes, enum mode mode, const char *clock)
 {
 	if (!(modes & REAL))
 		die_usage("--%s needs --lockstep", option);

@@ -7,9 +7,9 @@
 
 #include <stdio.h>
 
-_Static_assert((int)EVENT_PEER_DOWN == (int)PAXOS_PEER_DOWN && (int)EVENT_PERSISTED == (int)PAXOS_PERSISTED,
+static_assert((int)EVENT_PEER_DOWN == (int)PAXOS_PEER_DOWN && (int)EVENT_PERSISTED == (int)PAXOS_PERSISTED,
 	       "the runtime and the core number the events alike");
-_Static_assert((int)REFUSED_LAST_PROPOSER == (int)PAXOS_LAST_PROPOSER, "the runtime and the core number the refusals alike");
+static_assert((int)REFUSED_LAST_PROPOSER == (int)PAXOS_LAST_PROPOSER, "the runtime and the core number the refusals alike");
 
 /* Runs a step that the core cannot refuse. */
 static void step(struct paxos_driver *d, struct paxos_in *in)

@@ -17,9 +17,9 @@
 
 #include <stdio.h>
 
-_Static_assert((int)EVENT_PEER_DOWN == (int)RAFT_PEER_DOWN && (int)EVENT_PERSISTED == (int)RAFT_PERSISTED, "events are inputs of the core");
-_Static_assert((int)IS_LEARNER == (int)RAFT_LEARNER && (int)IS_LEADER == (int)RAFT_LEADER, "and roles its roles");
-_Static_assert((int)REFUSED_MISSING == (int)RAFT_MISSING, "and refusals its refusals");
+static_assert((int)EVENT_PEER_DOWN == (int)RAFT_PEER_DOWN && (int)EVENT_PERSISTED == (int)RAFT_PERSISTED, "events are inputs of the core");
+static_assert((int)IS_LEARNER == (int)RAFT_LEARNER && (int)IS_LEADER == (int)RAFT_LEADER, "and roles its roles");
+static_assert((int)REFUSED_MISSING == (int)RAFT_MISSING, "and refusals its refusals");
 
 /* --- Persist --- */
 

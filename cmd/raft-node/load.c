@@ -18,7 +18,7 @@
 #define WINDOW_MESSAGES KNOB(WINDOW_MESSAGES, 256)
 #define MESSAGE_BYTES KNOB(MESSAGE_BYTES, 256 << 10)
 
-_Static_assert(sizeof(struct members) == sizeof(struct raft_config) &&
+static_assert(sizeof(struct members) == sizeof(struct raft_config) &&
 	       offsetof(struct member, voter) == offsetof(struct raft_member, voter) &&
 	       offsetof(struct member, incarnation) == offsetof(struct raft_member, incarnation), "one is a copy of the other");
 

@@ -2,7 +2,6 @@
 #ifndef SIMTIME_INPUT_H
 #define SIMTIME_INPUT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Call this before the program starts. */

@@ -1,7 +1,6 @@
 /*
  * simtime: runs a program in virtual time.  The options; the work is in cmd/simtime.
  */
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #ifndef BASE_MARK_H
 #define BASE_MARK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #ifndef BASE_PATH_H
 #define BASE_PATH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns DIRECTORY/NAME. The caller frees it. */

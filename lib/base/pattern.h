@@ -7,8 +7,6 @@
 #ifndef BASE_PATTERN_H
 #define BASE_PATTERN_H
 
-#include <stdbool.h>
-
 /* True if the pattern matches anywhere in the text. A newline is an ordinary character. */
 bool pattern_matches(const char *pattern, const char *text);
 

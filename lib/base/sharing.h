@@ -6,7 +6,6 @@
 #ifndef BASE_SHARING_H
 #define BASE_SHARING_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* How a call on a descriptor avoids blocking. */

@@ -9,7 +9,6 @@
 #ifndef BASE_VISIBLE_H
 #define BASE_VISIBLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

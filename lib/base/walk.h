@@ -9,7 +9,6 @@
 
 #include "lib/base/buf.h"
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 enum walk_visit {

@@ -7,8 +7,6 @@
 #include "lib/base/buf.h"
 #include "lib/base/sharing.h"
 
-#include <stdbool.h>
-
 /* Writes until done or until a write fails.  Returns the bytes written; if fewer than `len`, errno is set. */
 size_t write_shared(int fd, enum sharing, const void *bytes, size_t len);
 

@@ -5,8 +5,6 @@
 #include "lib/base/buf.h"
 #include "lib/base/json/wire.h"
 
-#include <stdbool.h>
-
 void bytes_put(struct buf *, const char *bytes, size_t len);
 
 /* Appends the decoded bytes.  Returns false and appends nothing unless the value has the form that bytes_put writes. */

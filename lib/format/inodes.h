@@ -10,7 +10,6 @@
 #ifndef FORMAT_INODES_H
 #define FORMAT_INODES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

@@ -29,7 +29,7 @@ const struct request_row request_rows[] = {
 };
 
 #define CHECK_VERSION(type, version, ...) \
-	_Static_assert((version) >= 1 && (version) <= KV_VERSION, "the version of '" #type "' must be from 1 to KV_VERSION");
+	static_assert((version) >= 1 && (version) <= KV_VERSION, "the version of '" #type "' must be from 1 to KV_VERSION");
 REQUEST_TABLE(CHECK_VERSION, REQUEST_IGNORE)
 
 enum request_id request_id_of(struct wire_text type)

@@ -11,7 +11,6 @@
 #ifndef NODE_BURST_H
 #define NODE_BURST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

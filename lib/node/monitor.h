@@ -2,7 +2,6 @@
 #ifndef NODE_MONITOR_H
 #define NODE_MONITOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct node;

@@ -9,7 +9,6 @@
 #ifndef NODE_RECLAIM_H
 #define NODE_RECLAIM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct node;

@@ -2,7 +2,6 @@
 #include "cmd/hashring/config/markup.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <string.h>
 
 static void blank(char *at, const char *end)

@@ -2,7 +2,6 @@
 #ifndef HASHRING_FLOW_IO_H
 #define HASHRING_FLOW_IO_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

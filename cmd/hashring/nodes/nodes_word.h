@@ -2,7 +2,6 @@
 #ifndef HASHRING_NODES_WORD_H
 #define HASHRING_NODES_WORD_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/base/mark.h"

@@ -2,7 +2,6 @@
 #ifndef HASHRING_SERVER_H
 #define HASHRING_SERVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

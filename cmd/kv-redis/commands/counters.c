@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <math.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -18,7 +19,7 @@ static void add(struct call *c, int64_t amount)
 		return;
 	if (e->value.p && !resp_parse_integer(e->value, &sum)) {
 		resp_put_error(c->out, RESP_NOT_INTEGER);
-	} else if (__builtin_add_overflow(sum, amount, &sum)) {
+	} else if (ckd_add(&sum, sum, amount)) {
 		resp_put_error(c->out, RESP_OVERFLOW);
 	} else {
 		view_set_integer(c->view, e, sum);

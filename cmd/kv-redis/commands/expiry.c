@@ -3,6 +3,8 @@
 #include "lib/base/clock.h"
 #include "lib/base/json/wire.h"
 
+#include <stdckdint.h>
+
 enum { MS_PER_SECOND = 1000, US_PER_MS = 1000 };
 
 #define INVALID_TIME "invalid expire time in '%s' command"
@@ -37,7 +39,7 @@ static bool convert(struct call *c, struct expiry_time *time, bool must_be_posit
 		resp_put_error(c->out, RESP_NOT_INTEGER);
 		return false;
 	}
-	if ((must_be_positive && ms <= 0) || (is_seconds && __builtin_mul_overflow(ms, MS_PER_SECOND, &ms))) {
+	if ((must_be_positive && ms <= 0) || (is_seconds && ckd_mul(&ms, ms, MS_PER_SECOND))) {
 		resp_put_error(c->out, "ERR " INVALID_TIME, c->command->name);
 		return false;
 	}

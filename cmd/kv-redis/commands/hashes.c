@@ -1,6 +1,7 @@
 /* hashes: the commands on hashes.  A hash is one value of the store, so each change writes all its fields. */
 #include "cmd/kv-redis/commands/collection.h"
 
+#include <stdckdint.h>
 #include <stdio.h>
 
 /* --- Reading --- */
@@ -135,7 +136,7 @@ void redis_hincrby(struct call *c)
 	value = fields_get(view_fields(e), c->argv[2]);
 	if (value.p && !resp_parse_integer(value, &sum))
 		resp_put_error(c->out, "ERR hash value is not an integer");
-	else if (__builtin_add_overflow(sum, amount, &sum))
+	else if (ckd_add(&sum, sum, amount))
 		resp_put_error(c->out, RESP_OVERFLOW);
 	else
 		set_integer(c, e, sum);

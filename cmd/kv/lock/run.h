@@ -12,7 +12,6 @@
 
 #include "lib/base/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -8,7 +8,6 @@
 
 #include "lib/base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { COPROCESS_LINE_BYTES_MAX = 16 << 20, COPROCESS_PROBLEM_BYTES = 448 };

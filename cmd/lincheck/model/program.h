@@ -2,8 +2,6 @@
 #ifndef MODEL_PROGRAM_H
 #define MODEL_PROGRAM_H
 
-#include <stdbool.h>
-
 /* Can the shell run it?  False: it is one word, and there is no program of that name. */
 bool program_is_there(const char *command);
 /* Returns whether PATH has a model program that takes precedence over the built-in model of this name. */

@@ -96,7 +96,7 @@ void execution_free(struct execution *p)
 
 /* --- Reports --- */
 
-static _Noreturn void refuse(const struct execution *p, int status)
+[[noreturn]] static void refuse(const struct execution *p, int status)
 {
 	const char *log = lseek(p->output[1], 0, SEEK_END) > 0 ? IMAGE_STDERR : IMAGE_STDOUT;
 

@@ -4,8 +4,6 @@
 
 #include "lib/base/buf.h"
 
-#include <stdbool.h>
-
 enum { CRASH_JOBS_MAX = 256 };
 
 struct crash_options {

@@ -4,7 +4,6 @@
 
 #include "lib/base/buf.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct tree_file {

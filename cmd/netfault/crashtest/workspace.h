@@ -37,6 +37,6 @@ int workspace_open(const char *path, int flags);
 /* Appends the last lines of a log, each after the prefix. */
 void workspace_quote(struct buf *, const char *prefix, const char *log);
 /* Reports what has failed without a crash, with the end of its log, and exits with status 2, or 4 if simtime has failed. */
-_Noreturn void workspace_refuse(const char *what, int status, const char *when, const char *log);
+[[noreturn]] void workspace_refuse(const char *what, int status, const char *when, const char *log);
 
 #endif

@@ -2,7 +2,6 @@
 #ifndef KEEP_LISTING_H
 #define KEEP_LISTING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/stat.h>
 

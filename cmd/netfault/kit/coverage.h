@@ -10,7 +10,6 @@
 #include "lib/base/buf.h"
 #include "lib/base/json/wire.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define GAP_NO_EARLIER_WRITE "no write was acknowledged before a fault"

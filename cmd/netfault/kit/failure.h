@@ -10,7 +10,6 @@
 #include "cmd/netfault/kit/coverage.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

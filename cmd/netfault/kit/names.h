@@ -7,7 +7,6 @@
 #ifndef KIT_NAMES_H
 #define KIT_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #include "cmd/netfault/kit/settings.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

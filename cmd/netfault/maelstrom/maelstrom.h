@@ -20,7 +20,6 @@
 #include "lib/base/histogram.h"
 #include "lib/base/cli/opt.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

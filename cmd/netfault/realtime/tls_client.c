@@ -26,20 +26,20 @@ struct connection {
 };
 
 /* The local client must be able to fail over while the message waits for a stalled stderr. */
-_Noreturn static void exit_connection(const struct connection *c)
+[[noreturn]] static void exit_connection(const struct connection *c)
 {
 	close(c->local);
 	die_silently(EXIT_SYSTEM);
 }
 
 /* faultline-host recognizes this message, and prints it only to a terminal. */
-_Noreturn static void die_unreachable(const struct connection *c, const char *why)
+[[noreturn]] static void die_unreachable(const struct connection *c, const char *why)
 {
 	warn("cannot reach '%s' at '%s': %s", c->host->name, c->host->address, why);
 	exit_connection(c);
 }
 
-_Noreturn static void die_of_stream(const struct connection *c, const char *lost)
+[[noreturn]] static void die_of_stream(const struct connection *c, const char *lost)
 {
 	if (!tls_error(c->stream))
 		die_unreachable(c, lost);

@@ -10,6 +10,6 @@
 #include "cmd/netfault/kit/settings.h"
 
 /* The options must have one listener and one peer.  It runs until a signal arrives. */
-_Noreturn void tls_client_run(const struct net_options *);
+[[noreturn]] void tls_client_run(const struct net_options *);
 
 #endif

@@ -15,7 +15,6 @@
 
 #include "lib/base/json/wire.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The kind of listener that a line came through. NONE: stdin and local nodes. */

@@ -2,8 +2,6 @@
 #ifndef NETFAULT_SANDBOX_SIGNALS_H
 #define NETFAULT_SANDBOX_SIGNALS_H
 
-#include <stdbool.h>
-
 enum { SIGNALS_TICK_MS = 100 };
 
 void signals_begin(void);

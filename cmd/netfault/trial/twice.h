@@ -2,8 +2,6 @@
 #ifndef NETFAULT_TRIAL_TWICE_H
 #define NETFAULT_TRIAL_TWICE_H
 
-#include <stdbool.h>
-
 /* Compares the traces of two runs, and prints the first difference. */
 bool twice_same(const char *first, const char *second);
 

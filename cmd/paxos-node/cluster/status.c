@@ -2,7 +2,7 @@
 #include "cmd/paxos-node/cluster/status.h"
 #include "cmd/paxos-node/codec/config.h"
 
-_Static_assert((int)IS_LEARNER == (int)PAXOS_IS_LEARNER && (int)IS_LEADER == (int)PAXOS_IS_LEADER,
+static_assert((int)IS_LEARNER == (int)PAXOS_IS_LEARNER && (int)IS_LEADER == (int)PAXOS_IS_LEADER,
 	       "the runtime and the core number the roles alike");
 
 static json_t *ballot_json(struct paxos_ballot ballot)

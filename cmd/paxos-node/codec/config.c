@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 
-_Static_assert(sizeof(struct members) == offsetof(struct paxos_config, version) &&
+static_assert(sizeof(struct members) == offsetof(struct paxos_config, version) &&
 	       offsetof(struct member, voter) == offsetof(struct paxos_member, voter) &&
 	       offsetof(struct member, incarnation) == offsetof(struct paxos_member, incarnation),
 	       "struct paxos_config starts with the layout of struct members");

@@ -2,7 +2,6 @@
 #ifndef SIMTIME_NOTICE_H
 #define SIMTIME_NOTICE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Call this before the program starts.  Without netfault, it does nothing. */

@@ -2,7 +2,6 @@
 #ifndef SIMTIME_PROCFS_H
 #define SIMTIME_PROCFS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,8 +2,6 @@
 #ifndef SIMTIME_UNREPEATABLE_H
 #define SIMTIME_UNREPEATABLE_H
 
-#include <stdbool.h>
-
 struct unrepeatable {
 	bool marked;
 	bool outside_peer;              /* a peer outside the run has been reported as a reason */

@@ -22,8 +22,8 @@
 extern const char fast_path_read[], fast_path_write[], fast_path_close[], fast_path_recv[], fast_path_send[],
 	fast_path_go[], fast_path_copy[], fast_path_call[];
 
-_Static_assert(KIND_UNKNOWN == 0 && KIND_FILE == 1, "the code of close tests for both with one comparison");
-_Static_assert(KIND_QUEUED_STREAM > KIND_STREAM, "the code of read tests for both with one comparison");
+static_assert(KIND_UNKNOWN == 0 && KIND_FILE == 1, "the code of close tests for both with one comparison");
+static_assert(KIND_QUEUED_STREAM > KIND_STREAM, "the code of read tests for both with one comparison");
 
 __attribute__((used))
 static void assemble_fast_path(void)

@@ -89,7 +89,7 @@ static void mark_listener(struct process *acceptor)
 bool outside_peer(struct thread *t, int fd, const struct sockaddr_storage *to)
 {
 	struct { struct sockaddr_storage name; socklen_t len; } peer = { { 0 }, sizeof(peer.name) };
-	const struct call c = { SYS_getpeername, { (uint64_t)fd, 0, offsetof(__typeof__(peer), len) } };
+	const struct call c = { SYS_getpeername, { (uint64_t)fd, 0, offsetof(typeof(peer), len) } };
 	struct ucred who;
 
 	if (to)

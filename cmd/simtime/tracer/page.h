@@ -46,8 +46,8 @@ struct page {
 	unsigned searches[FAST_FUNCTIONS];      /* attempts to find each function */
 	bool mapped;                    /* in the program too */
 };
-_Static_assert(sizeof(struct page) <= CLOCK_CODE_AT, "the code starts after it");
-_Static_assert(offsetof(struct page, stops) == offsetof(struct page, queued_bytes) + sizeof(uint32_t), "see `stops`");
+static_assert(sizeof(struct page) <= CLOCK_CODE_AT, "the code starts after it");
+static_assert(offsetof(struct page, stops) == offsetof(struct page, queued_bytes) + sizeof(uint32_t), "see `stops`");
 
 /*
  * These pass the compiler's constants to the assembler.  They work only inside a function, so each piece of assembly

@@ -11,7 +11,7 @@
 
 struct scm_rights_message {
 	struct msghdr header;
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 };
 
 /* Binds the thread's datagram socket `receiver` to a new name, and sends `own` there. */

@@ -7,7 +7,6 @@
 #include <elf.h>
 #include <linux/audit.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/ptrace.h>

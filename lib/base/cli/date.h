@@ -4,7 +4,6 @@
 
 #include "lib/base/cli/opt.h"
 
-#include <stdbool.h>
 #include <time.h>
 
 enum { DATE_TEXT_BYTES = sizeof("2026-01-31T12:00:00Z") };

@@ -2,6 +2,7 @@
 #include "lib/base/cli/opt.h"
 
 #include <ctype.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -29,7 +30,7 @@ static bool read_size(const char *text, uint64_t *value)
 	if (!end || !*end)
 		return end;
 	const char *unit = strchr(size_units, toupper((unsigned char)*end));
-	return unit && !end[1] && !__builtin_mul_overflow(*value, 1ULL << (10 * (unit - size_units + 1)), value);
+	return unit && !end[1] && !ckd_mul(value, *value, 1ULL << (10 * (unit - size_units + 1)));
 }
 
 uint64_t opt_size(const struct opt_state *s, uint64_t min, uint64_t max)
@@ -50,13 +51,13 @@ static bool read_millionths(const char *text, uint64_t *value)
 {
 	const char *c = digits_read(text, NULL, value);
 
-	if ((!c && (*text != '.' || !text[1])) || __builtin_mul_overflow(*value, 1000000, value))
+	if ((!c && (*text != '.' || !text[1])) || ckd_mul(value, *value, 1000000))
 		return false;
 	c = c ? c : text;
 	if (*c != '.')
 		return !*c;
 	for (uint64_t place = 100000; isdigit((unsigned char)*++c) && (place || *c == '0'); place /= 10)
-		if (__builtin_add_overflow(*value, (uint64_t)(*c - '0') * place, value))
+		if (ckd_add(value, *value, (uint64_t)(*c - '0') * place))
 			return false;
 	return !*c;
 }

@@ -94,7 +94,7 @@ static void put_word(struct buf *command, const char *word, const char *argument
 	buf_release(&changed);
 }
 
-static _Noreturn void refuse(const char *argument, const char *output, const char *input, const char *alternative)
+[[noreturn]] static void refuse(const char *argument, const char *output, const char *input, const char *alternative)
 {
 	const char *unused = path_unused(plain_path(argument), ".new");
 	struct buf command = { 0 }, as = { 0 };

@@ -2,8 +2,6 @@
 #ifndef BASE_START_H
 #define BASE_START_H
 
-#include <stdbool.h>
-
 #define START_SERVER "unix:net"
 #define START_ARGUMENTS(node) "--listen " START_SERVER " -- " node " --data {id} 2>>net.log &"
 #define START_NODES(count, node) "netfault -n " count " " START_ARGUMENTS(node)

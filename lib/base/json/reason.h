@@ -7,7 +7,6 @@
 #ifndef JSON_REASON_H
 #define JSON_REASON_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum wire_reason {

@@ -7,7 +7,6 @@
 #ifndef JSON_VALUE_H
 #define JSON_VALUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

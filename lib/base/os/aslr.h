@@ -2,8 +2,6 @@
 #ifndef BASE_ASLR_H
 #define BASE_ASLR_H
 
-#include <stdbool.h>
-
 /* Applies to the programs that this process starts. Returns false if the system forbids it. */
 bool aslr_disable(void);
 

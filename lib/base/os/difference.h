@@ -2,7 +2,6 @@
 #ifndef BASE_DIFFERENCE_H
 #define BASE_DIFFERENCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -2,8 +2,6 @@
 #ifndef BASE_OS_FILE_CALLS_H
 #define BASE_OS_FILE_CALLS_H
 
-#include <stdbool.h>
-
 /* Swaps two names atomically. Returns 0 or an errno. */
 int file_exchange(const char *one, const char *other);
 

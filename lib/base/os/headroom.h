@@ -16,7 +16,6 @@
 
 #include "lib/base/sharing.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,8 +9,6 @@
 #ifndef BASE_OS_LOG_QUEUE_H
 #define BASE_OS_LOG_QUEUE_H
 
-#include <stdbool.h>
-
 /* Returns false, and does nothing, if stderr is a file or if the process runs in virtual time. */
 bool log_queue_open(void);
 

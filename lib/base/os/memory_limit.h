@@ -10,7 +10,6 @@
 #ifndef BASE_OS_MEMORY_LIMIT_H
 #define BASE_OS_MEMORY_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

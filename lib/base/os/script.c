@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +16,7 @@
 
 enum { LINE_BYTES = 256 };      /* Linux reads this much of a #! line */
 
-static _Thread_local char fault[SCRIPT_FAULT_BYTES];
+static thread_local char fault[SCRIPT_FAULT_BYTES];
 
 /* --- Files --- */
 
@@ -242,7 +241,7 @@ static const char *options_without_input(const char *program)
 
 const char *script_first_input(const char *command) /* NOLINT(misc-no-recursion) */
 {
-	static _Thread_local char word[PATH_MAX], other[PATH_MAX];
+	static thread_local char word[PATH_MAX], other[PATH_MAX];
 	const char *no_input;
 	bool is_shell;
 

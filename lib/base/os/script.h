@@ -10,7 +10,6 @@
 #ifndef BASE_SCRIPT_H
 #define BASE_SCRIPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { SCRIPT_FAULT_BYTES = 400 };

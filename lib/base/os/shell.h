@@ -7,7 +7,6 @@
 
 #include "lib/base/buf.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -2,7 +2,6 @@
 #ifndef BASE_OS_SIMULATED_H
 #define BASE_OS_SIMULATED_H
 
-#include <stdbool.h>
 #include <sys/prctl.h>
 
 /* An option of prctl that simtime accepts and Linux rejects.  Unlike a variable, it survives `env -i`. */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 enum { BUCKETS_MIN = 1024, SETTING_BITS = 16 };
-_Static_assert(FAULT_SET_SHARE_ONLY == 1 << (SETTING_BITS - 1), "the last setting");
+static_assert(FAULT_SET_SHARE_ONLY == 1 << (SETTING_BITS - 1), "the last setting");
 
 struct link_end {
 	const char *name;

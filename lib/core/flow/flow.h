@@ -28,7 +28,6 @@
 #ifndef FLOW_FLOW_H
 #define FLOW_FLOW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,6 +4,7 @@
 #ifndef KIT_DIGITS_H
 #define KIT_DIGITS_H
 
+#include <stdckdint.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -16,8 +17,7 @@ static inline const char *digits_read(const char *text, const char *end, uint64_
 	const char *c = text;
 
 	for (*value = 0; c != end && *c >= '0' && *c <= '9'; c++)
-		if (__builtin_mul_overflow(*value, 10, value) ||
-		    __builtin_add_overflow(*value, (uint64_t)(*c - '0'), value))
+		if (ckd_mul(value, *value, 10) || ckd_add(value, *value, (uint64_t)(*c - '0')))
 			return NULL;
 	return c > text ? c : NULL;
 }

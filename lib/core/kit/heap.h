@@ -11,7 +11,6 @@
 #define KIT_HEAP_H
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -36,7 +35,7 @@ __attribute__((always_inline))
 static inline void heap_put(const struct heap_order *o, const void *context, void *array, size_t count, size_t place,
 			    const void *new_item)
 {
-	_Alignas(max_align_t) char item[HEAP_ITEM_BYTES_MAX];
+	alignas(max_align_t) char item[HEAP_ITEM_BYTES_MAX];
 	char *items = array;
 
 	assert(o->size <= sizeof(item) && place < count);

@@ -25,11 +25,11 @@ struct linked_queue {
 
 /* These work on a list and on a queue. `field` names the item's node. An item is NULL past the end. */
 #define LINKED_FIRST(list, type, field) ((type *)linked_item((list)->first, offsetof(type, field)))
-#define LINKED_NEXT(item, field) ((__typeof__(item))linked_item((item)->field.next, offsetof(__typeof__(*(item)), field)))
+#define LINKED_NEXT(item, field) ((typeof(item))linked_item((item)->field.next, offsetof(typeof(*(item)), field)))
 
 /* The body must not remove the item. */
 #define LINKED_EACH(item, list, field) \
-	for ((item) = LINKED_FIRST(list, __typeof__(*(item)), field); (item); (item) = LINKED_NEXT(item, field))
+	for ((item) = LINKED_FIRST(list, typeof(*(item)), field); (item); (item) = LINKED_NEXT(item, field))
 
 static inline void *linked_item(struct linked_node *node, size_t offset)
 {

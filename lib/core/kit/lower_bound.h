@@ -11,7 +11,7 @@
  */
 #define LOWER_BOUND(items, first, end, field, key) \
 	_Generic((items)->field, uint64_t: lower_bound_u64)( \
-		items, sizeof(*(items)), offsetof(__typeof__(*(items)), field), first, end, key)
+		items, sizeof(*(items)), offsetof(typeof(*(items)), field), first, end, key)
 
 static inline size_t lower_bound_u64(const void *items, size_t stride, size_t offset, size_t first, size_t end, uint64_t key)
 {

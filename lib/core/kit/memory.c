@@ -2,7 +2,7 @@
 #include "lib/core/kit/memory.h"
 
 #include <assert.h>
-#include <stdalign.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +16,7 @@ static bool fits(const struct memory *m, size_t old_bytes, size_t count, size_t 
 {
 	size_t bytes;
 
-	if (__builtin_mul_overflow(count, size, &bytes) || bytes > SIZE_MAX / 2)
+	if (ckd_mul(&bytes, count, size) || bytes > SIZE_MAX / 2)
 		return false;
 	for (; m && bytes > old_bytes; m = m->parent)
 		if (m->max && m->used + (bytes - old_bytes) > m->max)

@@ -14,7 +14,6 @@
 #ifndef KIT_MEMORY_H
 #define KIT_MEMORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 /* sort: see sort.h.  Insertion sort for few items; otherwise a radix sort over the digits in which the keys differ. */
 #include "lib/core/kit/sort.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 enum { DIGIT_BITS = 11, DIGITS = 1 << DIGIT_BITS, FEW = 48 };

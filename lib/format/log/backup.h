@@ -17,7 +17,6 @@
 
 #include "lib/base/json/wire.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

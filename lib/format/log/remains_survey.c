@@ -4,6 +4,7 @@
 #include "lib/format/log/damage.h"
 #include "lib/format/log/remains_inside.h"
 
+#include <stdckdint.h>
 #include <sys/param.h>
 
 enum { SECTOR_BYTES = 512 };
@@ -110,7 +111,7 @@ static void add_loss(struct survey *s, struct store_pos pos, uint64_t bytes)
 		return;
 	if (!s->hole.bytes)
 		s->hole.pos = pos;
-	if (__builtin_add_overflow(s->hole.bytes, bytes, &s->hole.bytes))
+	if (ckd_add(&s->hole.bytes, s->hole.bytes, bytes))
 		s->hole.bytes = REMAINS_UNBOUNDED;
 	s->has_chain = false;
 }

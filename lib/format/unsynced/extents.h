@@ -5,7 +5,6 @@
 #ifndef UNSYNCED_EXTENTS_H
 #define UNSYNCED_EXTENTS_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 enum extent_kind {

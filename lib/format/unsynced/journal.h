@@ -10,7 +10,6 @@
 #include "lib/format/unsynced/unsynced.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>

@@ -19,7 +19,6 @@
 #include "lib/base/buf.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>

@@ -11,7 +11,6 @@
 #include "lib/core/kit/knob.h"
 #include "lib/base/json/wire.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define KV_CHANGES_BYTES_MAX KNOB(KV_CHANGES_BYTES_MAX, 64 << 20)

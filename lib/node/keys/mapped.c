@@ -16,7 +16,7 @@ enum { MAPPINGS_MAX = 1 << 15 };
 #endif
 
 struct header {
-	_Alignas(16) size_t mapped_bytes;       /* 0: the object is from malloc */
+	alignas(16) size_t mapped_bytes;       /* 0: the object is from malloc */
 };
 
 static int mappings;

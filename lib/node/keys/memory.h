@@ -6,7 +6,6 @@
 #ifndef KEYS_MEMORY_H
 #define KEYS_MEMORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -45,7 +45,7 @@ struct slab {
 	bool is_sparse;
 };
 
-_Static_assert(sizeof(struct slab) <= HEADER_BYTES, "the objects start after the header");
+static_assert(sizeof(struct slab) <= HEADER_BYTES, "the objects start after the header");
 
 struct pool_region {
 	char *start;

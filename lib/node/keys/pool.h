@@ -17,7 +17,6 @@
 #include "lib/core/kit/knob.h"
 #include "lib/core/kit/linked.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

@@ -54,7 +54,7 @@ static uint64_t hash_client(struct wire_text client)
 /* Each request needs the id several times, and the hash costs about as much as a write. */
 static uint64_t hash_client_cached(struct wire_text client)
 {
-	static _Thread_local struct cached_client {
+	static thread_local struct cached_client {
 		uint64_t id;
 		size_t len;
 		char name[WIRE_NAME_BYTES_MAX];

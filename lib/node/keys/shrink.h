@@ -10,8 +10,6 @@
 
 #include "lib/base/buf.h"
 
-#include <stdbool.h>
-
 struct kv;
 
 /* False if a round would have nothing to do. */

@@ -12,7 +12,7 @@ enum lane {
 	LANE_OTHER,                     /* replies to those requests, and registers */
 	LANES,
 };
-_Static_assert((int)LANES == (int)FLOW_LANES, "lib/core/flow has as many lanes");
+static_assert((int)LANES == (int)FLOW_LANES, "lib/core/flow has as many lanes");
 
 struct shipment {
 	enum lane lane;

@@ -4,7 +4,6 @@
 
 #include "lib/base/json/wire.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The recipient of a reply: a client, or the node that forwarded the client's request. */

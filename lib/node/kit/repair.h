@@ -11,7 +11,6 @@
 #include "lib/base/err.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Remembers the node's data directory. NULL: the node has none, or it needs no repair. */
 void repair_set_directory(const char *dir);

@@ -1,7 +1,6 @@
 /* growers: see growers.h. */
 #include "lib/node/space/growers.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/param.h>
 

@@ -2,7 +2,6 @@
 #ifndef NODE_SPACE_TYPES_H
 #define NODE_SPACE_TYPES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

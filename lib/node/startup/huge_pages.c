@@ -12,7 +12,6 @@
 #include "lib/node/kit/budget.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>

@@ -198,7 +198,7 @@ static void push_message(struct topics *all, struct redis_session *session)
 {
 	struct buf *message = &all->message;
 
-	_Static_assert(REDIS_UNREAD_MESSAGE_BYTES_MAX == 32 << 20, "the text states the limit");
+	static_assert(REDIS_UNREAD_MESSAGE_BYTES_MAX == 32 << 20, "the text states the limit");
 	if (session->final_bytes + message->len > REDIS_UNREAD_MESSAGE_BYTES_MAX) {
 		session->subscriber.failure = "it has not read 32 MiB of messages";
 	} else if (all->notified_bytes > all->notified_bytes_max) {

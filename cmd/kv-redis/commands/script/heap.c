@@ -8,7 +8,6 @@
 #include "cmd/kv-redis/protocol/allowance.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>

@@ -5,7 +5,6 @@
 #include "cmd/kv-redis/commands/script/refusal.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define NAMES(...) (const char *const[]){ __VA_ARGS__, NULL }

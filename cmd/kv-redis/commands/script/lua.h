@@ -13,6 +13,6 @@
 #include <lualib.h>
 #endif
 
-_Static_assert(LUA_VERSION_NUM == 501, "Redis scripts are written for Lua 5.1");
+static_assert(LUA_VERSION_NUM == 501, "Redis scripts are written for Lua 5.1");
 
 #endif

@@ -11,8 +11,6 @@
 
 #include "cmd/kv-redis/commands/script/lua.h"
 
-#include <stdbool.h>
-
 /* Watches the lookups in the table on top of the stack. */
 void missing_watch(lua_State *);
 /* True if the value at this index has a metatable of this module, which scripts must not see. */

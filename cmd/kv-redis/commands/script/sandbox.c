@@ -9,7 +9,6 @@
 #include <setjmp.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/time.h>
@@ -17,7 +16,7 @@
 static const char OUT_OF_TIME[] = SANDBOX_ERROR "it used more than 1 second of CPU time";
 static const char OUT_OF_MEMORY[] = SANDBOX_ERROR "it needs more than 64 MiB of memory";
 static const char NO_HEADROOM[] = "OOM the command was not executed: out of memory: " ALLOWANCE_TEXT;
-_Static_assert(REDIS_SCRIPT_MS_MAX == 1000 && REDIS_SCRIPT_MEMORY_BYTES_MAX == 64 << 20, "the errors state the limits");
+static_assert(REDIS_SCRIPT_MS_MAX == 1000 && REDIS_SCRIPT_MEMORY_BYTES_MAX == 64 << 20, "the errors state the limits");
 
 static bool is_running;
 static sigjmp_buf exit_point;

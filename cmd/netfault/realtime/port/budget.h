@@ -12,8 +12,6 @@
 #include "lib/base/buf.h"
 #include "cmd/netfault/rights/access.h"
 
-#include <stdbool.h>
-
 struct port;
 struct ports;
 struct router_end;

@@ -11,7 +11,6 @@
 
 #include "lib/core/kit/linked.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

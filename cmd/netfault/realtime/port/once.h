@@ -2,7 +2,6 @@
 #ifndef NETFAULT_REALTIME_PORT_ONCE_H
 #define NETFAULT_REALTIME_PORT_ONCE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -85,7 +85,7 @@ struct tcp_worker_options {
 };
 
 /* The main function of a worker. It exits when the main process closes the socket. */
-_Noreturn void tcp_worker_run(const struct tcp_worker_options *);
+[[noreturn]] void tcp_worker_run(const struct tcp_worker_options *);
 
 /* --- target.c: where a proxy must not connect --- */
 

@@ -203,7 +203,7 @@ static void change(struct server *s, const struct tcp_state *state)
 }
 
 /* The main process has gone. Reset all connections: after a normal close, a partial reply would look complete. */
-_Noreturn static void exit_worker(void)
+[[noreturn]] static void exit_worker(void)
 {
 	while (tcp_process.connections)
 		tcp_finish(tcp_process.timers[0], true);
@@ -265,7 +265,7 @@ static int await(struct epoll_event *events)
 	return got;
 }
 
-_Noreturn void tcp_worker_run(const struct tcp_worker_options *options)
+[[noreturn]] void tcp_worker_run(const struct tcp_worker_options *options)
 {
 	struct epoll_event events[EVENTS];
 	struct end commands = { .fd = TCP_COMMANDS_FD }, found = { 0 };

@@ -9,8 +9,6 @@
 
 #include "lib/base/buf.h"
 
-#include <stdbool.h>
-
 enum flaw_kind {
 	FLAW_WARNING,
 	FLAW_SHARED_AUTHORITY,       /* one authority can issue certificates for both roles */

@@ -7,7 +7,6 @@
 #ifndef KIT_CONSENSUS_CATCH_UP_H
 #define KIT_CONSENSUS_CATCH_UP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct catch_up {

@@ -9,7 +9,6 @@
 #ifndef KIT_CONSENSUS_ELECTION_TIMER_H
 #define KIT_CONSENSUS_ELECTION_TIMER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct election_timer {

@@ -8,7 +8,6 @@
 #ifndef KIT_CONSENSUS_INFLIGHT_H
 #define KIT_CONSENSUS_INFLIGHT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct inflight_message {

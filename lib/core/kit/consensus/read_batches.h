@@ -13,7 +13,6 @@
 #ifndef KIT_CONSENSUS_READ_BATCHES_H
 #define KIT_CONSENSUS_READ_BATCHES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { READ_ROUNDS_TIMED = 16 };

@@ -8,7 +8,6 @@
 #ifndef KIT_CONSENSUS_TRANSFER_H
 #define KIT_CONSENSUS_TRANSFER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { TRANSFER_NAME_BYTES_MAX = 64 };

@@ -29,6 +29,7 @@ bool search_pools_lay_out(struct search_pools *p, struct memory *m)
 			bit = 0;
 		}
 		end += count;
+		/* NOLINTNEXTLINE(clang-analyzer-core.BitwiseShift): no pool is empty, so `bits` is at most 32 */
 		p->pool[k] = (struct search_pool){ end, count, p->words - 1, bit, (UINT64_C(1) << bits) - 1 };
 		bit += bits + 1;
 	}

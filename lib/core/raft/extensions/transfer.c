@@ -6,7 +6,7 @@
 #include "lib/core/raft/state/output.h"
 #include "lib/core/raft/state/progress.h"
 
-_Static_assert((int)RAFT_NAME_BYTES_MAX <= (int)TRANSFER_NAME_BYTES_MAX, "any server can be the target");
+static_assert((int)RAFT_NAME_BYTES_MAX <= (int)TRANSFER_NAME_BYTES_MAX, "any server can be the target");
 
 /* --- The leader --- */
 

@@ -7,7 +7,6 @@
 #define NETFAULT_REALTIME_TLS_OPENSSL_CRL_H
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 
 struct der_span {
 	const unsigned char *at, *end;

@@ -10,7 +10,6 @@
 #include "lib/base/buf.h"
 
 #include <openssl/bio.h>
-#include <stdbool.h>
 
 struct sink {
 	int fd;
