@@ -33,10 +33,11 @@ VIRTUAL_OBJECTS  = $(VIRTUAL_SOURCES:%.c=$(SEARCH)/%.o)
 VIRTUAL_WRAPS    = $(shell sed -n 's/^WRAP(\(.*\));/-Wl,--wrap=\1/p' $(VIRTUAL_SOURCES))
 SEARCH_CONDUCTOR = $(SEARCH)/search $(VIRTUAL_NODES:%=$(SEARCH)/%)
 
-# Static nodes start faster.
+# Static nodes start faster. They never call getaddrinfo, but the linker would warn of it before it drops the unused caller.
+VIRTUAL_STATIC = -static -Wl,--wrap=getaddrinfo
 define VIRTUAL_LINK
 @mkdir -p $(@D)
-$(Q)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(if $(SAN),,-static) -o $@ $(filter %.o,$^) $(filter %.a,$^) \
+$(Q)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(if $(SAN),,$(VIRTUAL_STATIC)) -o $@ $(filter %.o,$^) $(filter %.a,$^) \
 	$(VIRTUAL_WRAPS) $(call flags_of,jansson sodium lz4)
 endef
 
