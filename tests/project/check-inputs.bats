@@ -44,6 +44,13 @@ assert_undeclared() {
 	assert_undeclared base/unit/loops man/man1
 }
 
+@test "a scan of the whole file system does not fail a suite" {
+	touch tests/fixtures/data
+	passing_unit scanned '' 'find ..'
+	check
+	assert_success
+}
+
 @test "a Python script does not need the other files of its directory" {
 	echo 'import json' | tee tests/fixtures/{node,other}.py
 	suite kv/a tool:kv,tier:rest tests/fixtures/node.py 'python3 tests/fixtures/node.py'

@@ -164,8 +164,10 @@ def is_python(file):
 class Tree:
     """The directory in which one suite runs once."""
 
-    def __init__(self, root, snapshot, files):
-        self.root = root
+    def __init__(self, parent, snapshot, files):
+        parent.mkdir()
+        reset_access_time(parent)
+        self.root = root = parent / "tree"
         self.files = files
         parents = {str(parent) for file in files for parent in Path(file).parents} - {"."}
         directories = parents | SKELETON
@@ -198,7 +200,10 @@ class Tree:
         """Returns the traps that the suite has followed, and the directories with traps that it has listed."""
         followed = [trap for trap in self.traps if was_accessed(self.root / trap)]
         listed = [path for path in self.incomplete if was_accessed(self.root / path) and not self.may_list(path)]
+        # No suite lists the parent. A program such as updatedb has done that, and has then listed the tree too.
+        if was_accessed(self.root.parent):
+            listed = []
         return sorted(followed + [f"{path or '.'}/" for path in listed])
 
     def remove(self):
-        shutil.rmtree(self.root, ignore_errors=True)
+        shutil.rmtree(self.root.parent, ignore_errors=True)
