@@ -1,10 +1,10 @@
 /* durable: see durable.h */
 #include "lib/base/durable.h"
 #include "lib/base/err.h"
+#include "lib/base/path.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdlib.h>
 #include <unistd.h>
 

@@ -7,6 +7,9 @@
 /* Returns DIRECTORY/NAME. The caller frees it. */
 char *path_of(const char *directory, const char *name);
 
+/* The C library's function.  In C23, <libgen.h> of musl 1.2.3 conflicts with its <string.h>. */
+char *dirname(char *path);
+
 /* Returns the part of the path after its last slash, which may be empty. */
 const char *path_name(const char *path);
 

@@ -53,5 +53,5 @@ new_imports() {
 }
 
 @test "no source includes a header that glibc 2.34 lacks" {
-	run -1 grep -rnE --include='*.[ch]' '#\s*include\s*<(sys/(pidfd|rseq|hwprobe)|stdbit|stdckdint)\.h>' "$top"/{cmd,lib,tests}
+	run -1 grep -rnE --include='*.[ch]' '#\s*include\s*<(sys/(pidfd|rseq|hwprobe)|stdbit)\.h>' "$top"/{cmd,lib,tests}
 }

@@ -3,7 +3,6 @@
 #include "lib/base/path.h"
 #include "cmd/netfault/sandbox/scratch.h"
 
-#include <libgen.h>
 
 /* The calls cannot prove that the program has a buffer. */
 #define BUFFER_HINT "; if the program buffers its output, empty the buffer before the fsync"

@@ -1,12 +1,12 @@
 /* files: see files.h */
 #include "cmd/netfault/damage/files.h"
 #include "lib/base/err.h"
+#include "lib/base/path.h"
 #include "lib/base/walk.h"
 #include "lib/format/plan/plan.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdlib.h>
 #include <unistd.h>
 

@@ -5,7 +5,6 @@
 #include "lib/base/path.h"
 
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
