@@ -223,7 +223,7 @@ $(BUILD)/static/bin/%: private CRYPTO_LIBS = $(STATIC_CRYPTO_LIBS)
 $(BUILD)/static/bin/%: private LOG = $(BUILD)/static/$*.log
 $(BUILD)/static/bin/%: $(BUILD)/cmd/%/main.o $(BUILD)/lib/base/os/static.o $(BUILD)/cmd/%.a | $(BUILD)/layers
 	@mkdir -p $(@D)
-	$(Q)$(LINK_COMMAND) 2>$(LOG) || { cat $(LOG) >&2; exit 1; }
+	$(Q)$(LINK_COMMAND) >$(LOG) 2>&1 || { cat $(LOG) >&2; exit 1; }
 	@grep -v -e ': in function ' -e ' in statically linked applications ' -e ': the message above ' $(LOG) >&2; rm $(LOG)
 	$(BUILT)
 
