@@ -39,7 +39,9 @@ is_supported = echo __GNUC__ __clang_major__ | $(1) -E -P -x c - 2>/dev/null | \
 # Debian 12 and 13 lack GCC 16, so there `make deps` installs Clang 22.
 CLANG = clang-22
 ifeq ($(origin CC),default)
-CC := $(shell for c in cc gcc-16 clang; do $(call is_supported,$$c) && echo $$c && exit; done; echo $(CLANG))
+# `sudo make install` has another PATH, so the compiler of the previous build comes first.
+CC := $(shell for c in $$(grep -so '^/[^ ]*' $(BUILD)/flags) cc gcc-16 clang $(CLANG); do \
+	$(call is_supported,$$c) && command -v $$c && exit; done; echo $(CLANG))
 endif
 # The tests compile their fixtures with the same compiler.
 export CC
@@ -118,8 +120,11 @@ ssl_PACKAGE     = libssl-dev
 uv_PACKAGE      = libuv1-dev
 yaml_PACKAGE    = libyaml-dev
 
+# A compiler that works may not be from Debian.
+CC_PACKAGE = $(shell $(call is_supported,$(CC)) || echo $(filter gcc gcc-% clang clang-%,$(CC)))
+
 # packages_of LIBRARIES: the packages that a build with these libraries needs.
-packages_of = $(filter gcc gcc-% clang clang-%,$(CC)) libc6-dev $(foreach library,$(1),$($(library)_PACKAGE))
+packages_of = $(CC_PACKAGE) libc6-dev $(foreach library,$(1),$($(library)_PACKAGE))
 PACKAGES    = $(call packages_of,$(LIBRARIES)) jq
 
 # Lua 5.1 has a different name on each system.
@@ -164,7 +169,7 @@ $(BUILD)/%.o: %.c $(BUILD)/flags
 
 # This file changes only if the compiler or its flags change. All objects are then compiled again.
 FLAGS = $(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS)
-UNSUPPORTED = make: the compiler $(CC) is missing, or older than GCC 16 or Clang 22; without CC, `make deps` installs one
+UNSUPPORTED = make: the compiler $(CC) is missing, or older than GCC 16 or Clang 22; see 'The build' in lib/README.md, or run 'make deps' without CC
 .PHONY: FORCE
 $(BUILD)/flags: FORCE
 	@$(call is_supported,$(CC)) || { echo $(call q,$(UNSUPPORTED)) >&2; exit 1; }

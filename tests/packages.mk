@@ -1,8 +1,12 @@
 # packages: the Debian packages that the tests need, besides those of the build. The Makefile includes this file.
 
+# Debian's GCC depends on its sanitizers, but Clang only recommends them.
+CLANG_SANITIZERS = libclang-rt-22-dev
+SAN_PACKAGES     = $(if $(filter $(CLANG),$(notdir $(CC))),$(CLANG_SANITIZERS))
+
 # The examples of the manual use cc, parallel and openssl.
 CHECK_PACKAGES = gcc bats bats-assert bats-support libcmocka-dev python3 socat mandoc cmark-gfm groff-base libxml2-utils \
-	procps iproute2 netbase bsdextrautils openssl parallel patch
+	procps iproute2 netbase bsdextrautils openssl parallel patch $(if $(SAN),$(SAN_PACKAGES))
 
 PEERS_PACKAGES = git g++ $(CLANG) libc6-dev-arm64-cross pkg-config gdb golang-go nodejs ruby default-jdk-headless \
 	zsh fish gnuplot-nox curl openssh-server openssh-client mosquitto mosquitto-clients redis-server postgresql \
@@ -10,11 +14,11 @@ PEERS_PACKAGES = git g++ $(CLANG) libc6-dev-arm64-cross pkg-config gdb golang-go
 	python3-uhashring python3-redis node-redis librdkafka1 sqlite3 prometheus prometheus-node-exporter chromium \
 	etcd-server python3-django-redis python3-limits php-cli php-redis php-illuminate-cache php-illuminate-redis \
 	php-malkusch-lock ruby-redis ruby-rack-attack python3-celery python3-tooz btrfs-progs busybox-static musl-tools \
-	nats-server graphite-carbon carbon-c-relay golang-github-shopify-sarama-dev
+	nats-server graphite-carbon carbon-c-relay golang-github-shopify-sarama-dev $(SAN_PACKAGES)
 
 # The headers that the C files under tests include.
 TEST_HEADERS  = libcmocka-dev libmemcached-dev
-FUZZ_PACKAGES = $(CLANG) libclang-rt-22-dev
+FUZZ_PACKAGES = $(CLANG) $(CLANG_SANITIZERS)
 LINT_PACKAGES = git ccache shellcheck flake8 mypy $(CLANG) clang-tidy-22 eslint node-css-tree
 
 .PHONY: check-deps peers-deps lint-deps list-packages

@@ -5,7 +5,7 @@
 DEB          = build/deb/faultline
 DEB_DATE     = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct 2>/dev/null || stat -c %Y Makefile))
 # A package is reproducible only with a compiler from Debian.
-DEB_CC       = $(if $(shell command -v gcc-16),gcc-16,$(CLANG))
+DEB_CC       = $(if $(wildcard /usr/bin/gcc-16),gcc-16,$(CLANG))
 DEB_PACKAGES = build-essential debhelper $(DEB_CC)
 
 # dpkg-buildpackage needs debian/ at the top, so it runs in a copy of the sources.
@@ -17,7 +17,7 @@ deb:  ## build Debian packages into build/deb
 	mv $(DEB)/lib/share/debian $(DEB)/debian
 	cp LICENSE $(DEB)/debian/copyright
 	sed "s/@VERSION@/$(VERSION)/; s/@DATE@/$$(date -u -R -d @$(DEB_DATE))/" $(DEB)/debian/changelog.in >$(DEB)/debian/changelog
-	cd $(DEB) && env -u MAKEFLAGS -u BUILD -u SAN -u DESTDIR CC=$(DEB_CC) DEB_BUILD_OPTIONS=noautodbgsym \
+	cd $(DEB) && env -u MAKEFLAGS -u BUILD -u SAN -u DESTDIR CC=/usr/bin/$(DEB_CC) DEB_BUILD_OPTIONS=noautodbgsym \
 		dpkg-buildpackage -b -uc
 	rm -rf $(DEB)
 

@@ -90,9 +90,9 @@ headers_of() (
 
 @test "make TOOL checks only the packages of the named tools" {
 	run -0 build --dry-run hashring
-	assert_line --regexp '^tests/tools/packages +((gcc|clang)[^ ]* )?libc6-dev libjansson-dev libsodium-dev libyaml-dev *$'
+	assert_line --regexp '^tests/tools/packages +libc6-dev libjansson-dev libsodium-dev libyaml-dev *$'
 	run -0 build --dry-run lincheck kv-redis
-	assert_line --regexp '^tests/tools/packages +((gcc|clang)[^ ]* )?libc6-dev liblua5.1-0-dev libsodium-dev *$'
+	assert_line --regexp '^tests/tools/packages +libc6-dev liblua5.1-0-dev libsodium-dev *$'
 }
 
 # fake_compiler NAME GNUC CLANG_MAJOR: adds a program to PATH that expands these two macros.
@@ -111,15 +111,34 @@ fake_compiler() {
 	fake_compiler cc 15
 	fake_compiler gcc-16 0
 	fake_compiler clang 4 21
+	fake_compiler clang-22 0
 	assert_equal "$(variable CC)" clang-22
 	run -0 build --dry-run deps
 	assert_line --regexp '^tests/tools/packages clang-22 libc6-dev '
 	fake_compiler clang 4 22
-	assert_equal "$(variable CC)" clang
+	assert_equal "$(variable CC)" "$PWD/compilers/clang"
 	fake_compiler gcc-16 16
-	assert_equal "$(variable CC)" gcc-16
+	assert_equal "$(variable CC)" "$PWD/compilers/gcc-16"
 	fake_compiler cc 17
-	assert_equal "$(variable CC)" cc
+	assert_equal "$(variable CC)" "$PWD/compilers/cc"
+}
+
+@test "make deps does not install a compiler that works" {
+	fake_compiler gcc-99 99
+	run -0 build --dry-run deps CC=gcc-99
+	assert_line --regexp '^tests/tools/packages +libc6-dev '
+}
+
+@test "with the PATH of sudo, make keeps the compiler of the previous build" {
+	unset CC
+	fake_compiler cc 16
+	build "$PWD/build/flags"
+	cp build/flags expected
+	mkdir sudo && cd sudo
+	fake_compiler cc 17
+	cd ..
+	build "$PWD/build/flags"
+	diff expected build/flags
 }
 
 @test "a compiler that is too old or missing is refused before anything is compiled" {

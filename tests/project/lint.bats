@@ -135,9 +135,9 @@ commit() {
 
 @test "no file passes if its headers cannot be located" {
 	echo fine >lib/new.c
-	sed -i 's/clang -I/clang -Weverything -I/' Makefile
+	sed -i 's/clang -I/clang --no-such-option -I/' Makefile
 	run -1 tests/tools/lint lib/new.c
-	assert_line --partial 'lint-files: gcc cannot list the directories of the headers: '
+	assert_line --partial 'lint-files: clang cannot list the directories of the headers: '
 }
 
 @test "a clone in another directory reuses the passes" {

@@ -137,6 +137,15 @@ without_apt() {
 	assert_output ''
 }
 
+@test "without apt, a missing compiler does not hide the libraries that are present" {
+	without_apt
+	run -1 env PATH="$PWD/bare" CC=clang-22 "$packages" clang-22 libsodium-dev
+	assert_output - <<-'OUT'
+		packages: this system has no apt; please install:
+		    GCC 16 or Clang 22 (Debian package clang-22)
+	OUT
+}
+
 @test "without apt, each missing library and program is named" {
 	without_apt jq
 	run -1 env PATH="$PWD/bare" BATS_LIB_PATH=/nowhere "$packages" libsodium-dev libuv1-dev jq groff-base bats-assert
