@@ -147,6 +147,7 @@ static void status(void *driver, struct standing *standing)
 const struct protocol paxos_protocol = {
 	.name = "paxos",
 	.term_name = "ballot",
+	.transfer_type = "prepare_now",
 	.record_end = ",\"reserved\":0}",
 	.own_requests = { "propose", "change" },
 	.own_request_cost = request_cost,

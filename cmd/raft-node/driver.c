@@ -462,7 +462,7 @@ static void standing(void *p, struct standing *s)
 }
 
 const struct protocol raft_protocol = {
-	.name = "raft", .term_name = "term", .record_end = OLD_END, .salvage = &raft_salvage_rules,
+	.name = "raft", .term_name = "term", .transfer_type = "timeout_now", .record_end = OLD_END, .salvage = &raft_salvage_rules,
 	.open = raft_driver_open, .close = raft_driver_close, .load_snapshot = raft_driver_load_snapshot,
 	.load_record = raft_driver_load_record, .entry_of = raft_driver_entry_of, .event = event,
 	.missing_entry = missing_entry, .load_commit = raft_driver_load_commit,

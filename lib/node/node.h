@@ -74,6 +74,7 @@ struct node_options {
 	bool under_netfault;            /* lockstep comes from the environment, as netfault sets it */
 	bool started_by_netfault;       /* known before the init, in real time too */
 	bool lease_reads;
+	uint64_t priority;              /* the healthy voter with the highest one should lead */
 	uint64_t seed;
 	bool seeded;                    /* else one is drawn */
 	const char *machine;            /* a command for sh, or NULL: lib/node/keys */

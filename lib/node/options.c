@@ -41,7 +41,7 @@ const struct opt_guess node_guesses[] = {
 	{ "--in-memory --inmem --ephemeral", "keep the state only in memory with --volatile" },
 	{ "--maxmemory --max-memory --memory-limit --quota --quota-backend-bytes", "limit the memory with --memory SIZE" },
 	{ "--config --config-file -c", "a node has no configuration file; for a service, see faultline-host(1)" },
-	{ "--leader --primary", "the nodes elect the leader; 'kv transfer NODE' moves the leadership" },
+	{ "--leader --primary", "the nodes elect the leader; --priority N prefers a node, and 'kv transfer NODE' moves the leadership" },
 	{ "--verbose --debug --log-level --log-file", "a node logs to standard error; netfault --trace FILE records all messages" },
 	{ 0 },
 };
@@ -210,6 +210,9 @@ bool node_options_take(struct node_options *o, int id, const struct opt_state *s
 		return true;
 	case NODE_OPT_WAIT:
 		o->wait_for_all = true;
+		return true;
+	case NODE_OPT_PRIORITY:
+		o->priority = opt_number(state, 0, INT32_MAX);
 		return true;
 	case NODE_OPT_ELECTION:
 		take_election(o, state);

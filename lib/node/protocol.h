@@ -117,6 +117,7 @@ struct request_cost {
 struct protocol {
 	const char *name;               /* "raft": the kind of the log and the suffix of its directory */
 	const char *term_name;          /* "term" or "ballot" */
+	const char *transfer_type;      /* of the message by which a leader makes its successor start an election */
 	const char *record_end;         /* ends a record of the runtime, so that older releases read it as one without effect */
 	const struct salvage_rules *salvage;
 	/*

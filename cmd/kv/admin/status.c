@@ -38,6 +38,8 @@ static void print_lines(const struct census *all)
 
 /* --- A table --- */
 
+#define PRIORITY_HEADING "   PRIORITY"
+
 /* A member as text: a string as it is, anything else as JSON, none or null as "-". */
 static void cell(char out[static 32], const struct census_node *n, const char *name)
 {
@@ -50,10 +52,10 @@ static void cell(char out[static 32], const struct census_node *n, const char *n
 	free(text);
 }
 
-static void print_row(const struct census_node *n, const char *round, json_int_t committed, int width)
+static void print_row(const struct census_node *n, const char *round, json_int_t committed, int width, bool has_priorities)
 {
 	intmax_t applied = census_number(n, "last_applied");
-	char role[32], number[32], leader[32];
+	char role[32], number[32], leader[32], priority[32] = "";
 
 	if (!n->status) {
 		command_print_line("%-12s no reply within %s", n->name, CENSUS_PATIENCE);
@@ -62,9 +64,12 @@ static void print_row(const struct census_node *n, const char *round, json_int_t
 	cell(role, n, "role");
 	cell(number, n, round);
 	cell(leader, n, "leader");
-	command_print_line("%-12s %-10s %10s %-12s %*jd %*jd %8jd %*jd", n->name, role, number, leader,
+	if (has_priorities)
+		cell(priority, n, "priority");
+	command_print_line("%-12s %-10s %10s %-12s %*jd %*jd %8jd %*jd%*s", n->name, role, number, leader,
 			   width, (intmax_t)census_number(n, "commit_index"), width, applied,
-			   (intmax_t)committed - applied, width, (intmax_t)census_number(n, "snapshot_index"));
+			   (intmax_t)committed - applied, width, (intmax_t)census_number(n, "snapshot_index"),
+			   has_priorities ? (int)strlen(PRIORITY_HEADING) : 0, priority);
 }
 
 /* What counts the leaders' times in this protocol: term or ballot. */
@@ -80,19 +85,22 @@ static void print_table(const struct census *all)
 {
 	const char *round = round_of(all);
 	json_int_t committed = 0;
+	bool has_priorities = false;
 	int width;
 
-	for (size_t i = 0; i < all->nodes; i++)
+	for (size_t i = 0; i < all->nodes; i++) {
 		if (census_number(&all->node[i], "commit_index") > committed)
 			committed = census_number(&all->node[i], "commit_index");
+		has_priorities |= census_number(&all->node[i], "priority") > 0;
+	}
 	if (all->command->group)
 		command_print_line("group %s:", all->command->group);
 	width = committed > 9999999999 ? 16 : 10;       /* indexes have 16 digits after a restore */
-	command_print_line("%-12s %-10s %10s %-12s %*s %*s %8s %*s", "NODE", "ROLE",
+	command_print_line("%-12s %-10s %10s %-12s %*s %*s %8s %*s%s", "NODE", "ROLE",
 			   strcmp(round, "term") ? "BALLOT" : "TERM", "LEADER", width, "COMMITTED", width, "APPLIED",
-			   "LAG", width, "SNAPSHOT");
+			   "LAG", width, "SNAPSHOT", has_priorities ? PRIORITY_HEADING : "");
 	for (size_t i = 0; i < all->nodes; i++)
-		print_row(&all->node[i], round, committed, width);
+		print_row(&all->node[i], round, committed, width, has_priorities);
 	if (!all->nodes)
 		command_print_line("no reply%s%s", all->why ? ": " : "", all->why ? all->why : "");
 }

@@ -93,6 +93,13 @@ void commit_record_step(struct consensus *c, const struct progress *progress)
 		record->due_ns = c->env->now_ns + IDLE_NS;
 }
 
+void consensus_flush_if_idle(struct consensus *c, uint64_t idle_ns)
+{
+	if (c->env->now_ns - c->commit_record.stored_ns >= idle_ns && !storage_is_busy(c->storage) &&
+	    c->hooks->log_fits(c->env->node, RECORD_BYTES))
+		commit_record_write(c, true);
+}
+
 /* A release without commit records may have overwritten committed entries after a rollback. */
 void consensus_truncated(struct consensus *c, uint64_t from)
 {

@@ -143,6 +143,8 @@ void consensus_watch_disk(struct consensus *);
 void consensus_watch_held_writes(struct consensus *, uint64_t since_ns);
 /* True if one of those two functions has started the running transfer. */
 bool consensus_transfers_for_disk(const struct consensus *);
+/* Repeats the commit record if the last one is this old, so that the time of the last flush describes the disk as it is now. */
+void consensus_flush_if_idle(struct consensus *, uint64_t idle_ns);
 /* Call before a leader's tick if unread input may hold replies.  It then waits up to three more timeouts for them. */
 void consensus_excuse_silence(struct consensus *);
 /* When consensus_watch_disk is due, or UINT64_MAX. */

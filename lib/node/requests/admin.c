@@ -13,6 +13,7 @@
 #include "lib/base/err.h"
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/joiner.h"
+#include "lib/node/requests/preference.h"
 #include "lib/node/requests/progress.h"
 #include "lib/node/requests/read.h"
 #include "lib/node/requests/status.h"
@@ -255,6 +256,9 @@ static void confirm(struct requests *r, struct waiting *w, const char *name)
 {
 	if (kind_of(w) != ADMIN_TRANSFER && !consensus_change_is_stored(r->consensus, name))
 		return;
+	/* A transfer to the present leader sends no message that would start the hold. */
+	if (kind_of(w) == ADMIN_TRANSFER && r->view->leads)
+		preference_hold(r);
 	if (!*name || is_proven(r, w))
 		wait_reply(r, w, wire_text_of(kinds[kind_of(w)].reply));
 }

@@ -60,6 +60,15 @@ bool requests_receive_forward(struct requests *, const struct wire_line *);
 /* Handles a peer's reply to `status`, which this node sends to check it.  Returns false for any other message. */
 bool requests_receive_status(struct requests *, const struct wire_line *);
 
+/* --- The preferred leader: see preference.h --- */
+
+/* Adds this node's fields to a message for a peer. */
+void requests_put_priority(struct requests *, const char *dest, struct buf *message);
+/* Call for each line of a peer, before the protocol handles it.  The line's field `priority` may be absent. */
+void requests_read_priority(struct requests *, const struct wire_line *, const struct wire_value *priority);
+/* True if the target's priority has caused the running transfer of the leadership. */
+bool requests_transfers_for_priority(const struct requests *);
+
 /* --- A turn, in this order --- */
 
 /* Routes the requests that have waited for a leader, proposes the batch of writes, and starts to confirm the reads. */

@@ -3,6 +3,7 @@
 #include "lib/node/kit/host.h"
 #include "lib/node/kit/repair.h"
 #include "lib/node/requests/client_shares.h"
+#include "lib/node/requests/preference.h"
 #include "lib/node/requests/progress.h"
 
 #include <stdlib.h>
@@ -26,12 +27,15 @@ static json_t *followers(const struct requests *r, const struct standing *standi
 
 	for (uint32_t i = 0; i < standing->members.count; i++) {
 		const char *name = standing->members.member[i].name;
+		const char *obstacle = preference_obstacle(r, name);
 		json_t *follower;
 
 		if (!standing->match[i] || !strcmp(name, r->view->leader))
 			continue;
 		follower = json_object();
 		add(follower, "match_index", apply_visible_index(r->apply, standing->match[i] - 1));
+		if (obstacle)
+			json_object_set_new(follower, "obstacle", json_string(obstacle));
 		json_object_set_new(all, name, follower);
 	}
 	return all;
@@ -119,6 +123,7 @@ json_t *requests_status(struct requests *r)
 	if (r->view->restore_id)
 		add(status, "cluster", r->view->restore_id);
 	add_protocol(r, status);
+	add(status, "priority", r->env->options->priority);
 	add(status, "waiting", requests_count(r));
 	add(status, "watches", requests_watch_usage(r).count);
 	add(status, "watch_bytes", requests_watch_usage(r).bytes);

@@ -34,6 +34,8 @@
 	X(rounds) \
 	X(round_trip) \
 	X(handover) \
+	X(readiness) \
+	X(preference) \
 	X(backups) \
 	X(watches)
 

@@ -172,9 +172,9 @@ uint64_t storage_busy_since_ns(const struct storage *s)
 
 /* --- Slow disks --- */
 
-bool storage_is_faster_than(const struct storage *s, uint64_t ns)
+uint64_t storage_flush_time_ns(const struct storage *s)
 {
-	return s->last_flush_ns < ns && (s->job == JOB_NONE || s->env->now_ns - s->job_started_ns < ns);
+	return later(s->last_flush_ns, s->job == JOB_NONE ? 0 : s->env->now_ns - s->job_started_ns);
 }
 
 bool storage_is_hung(const struct storage *s)

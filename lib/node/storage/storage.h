@@ -173,8 +173,14 @@ bool storage_is_scrubbing(const struct storage *);
 
 /* --- Slow disks --- */
 
-/* True if neither the last flush nor the running job has taken this long. */
-bool storage_is_faster_than(const struct storage *, uint64_t ns);
+/* How long the last flush has taken, or the running job if that is longer. */
+uint64_t storage_flush_time_ns(const struct storage *);
+
+static inline bool storage_is_faster_than(const struct storage *storage, uint64_t ns)
+{
+	return storage_flush_time_ns(storage) < ns;
+}
+
 /* True if the worker has been busy for far longer than a flush usually takes. */
 bool storage_is_hung(const struct storage *);
 /* True if a leader must delay new writes.  `batch_bytes` counts those that it has accepted and not appended yet. */

@@ -16,6 +16,7 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	  "few_answers txn merges needs snapshots crashes restore bursts pipelines cuts" },
 	{ "on_leaders", "aimed cuts",
 	  "deafness holds pauses transfers sessions hints lease_reads echoes" },
+	{ "on_priorities", "priorities aimed", "transfers crashes stops cuts stalls members wipes roles quorums lease_reads leases" },
 	{ "on_equal_texts", "same_text cuts", "paxos aimed holds pauses" },
 	{ "on_members", "members", "aimed crashes cuts deafness pauses wipes snapshots echoes outages" },
 	{ "on_quorums", "paxos", "quorums other_quorums grid roles members transfers crashes cuts wipes down" },
@@ -187,7 +188,8 @@ static void draw_features(void)
 		with.small_budget = with.minority = with.overwrites = with.large_replies = with.large_register =
 			with.outgrown = with.small = with.floods = with.knobs = with.few_waiting = with.many_keys = with.slow_disk = with.far =
 			with.machine = with.in_memory = with.quorums = with.other_quorums = with.grid =
-			with.down = with.full_disks = with.small_volumes = with.timers = with.long_run = with.stranding = false;
+			with.down = with.full_disks = with.small_volumes = with.timers = with.long_run = with.stranding =
+			with.priorities = false;
 	/* The nodes outside the minority stay healthy. */
 	if (with.minority)
 		with.loss = with.late = with.slow_links = with.slow_disk = with.few_waiting = with.floods = with.early =
@@ -298,8 +300,21 @@ static void draw_snapshot_size(void)
 			   "knob SNAPSHOT_LARGE_COMMAND_BYTES 1\n", kb << 10);
 }
 
+/* A short probation causes transfers in the midst of the faults. */
+static void draw_priorities(void)
+{
+	uint64_t digits = 0;
+
+	for (int i = 0; i < NODES; i++)
+		digits = 10 * digits + DRAW(0, 0, 1, 2, 3);
+	put("priorities", digits);
+	buf_printf(plan, "knob PROBATION_MS %" PRIu64 "\nknob PROBATION_TIMEOUTS 0\n", DRAW(5, 30, 100));
+}
+
 static void draw_options(void)
 {
+	if (with.priorities)
+		draw_priorities();
 	put("by_init", with.by_init);
 	put("in_memory", with.in_memory);
 	put("metrics", with.metrics);

@@ -339,6 +339,20 @@ static bool the_leader_changes(void)
 	return !next || set.disk_us > 15000 || has_changed(&transfer, "to", next);
 }
 
+/* A node that is distant, or whose disk is slower than the leader's, may rightly stay a follower. */
+static bool the_preferred_node_leads(void)
+{
+	nodeset able = healthy() & whole_nodes() & latest()->voters & ~(set.passive | set.voteless);
+
+	waiting = "the preferred node does not lead";
+	if (!set.priorities || set.far || set.disk_us > 15000)
+		return true;
+	EACH_NODE(n, able)
+		if (!leader() || priority_of(n) > priority_of(leader()))
+			return false;
+	return true;
+}
+
 static uint64_t transfer_ns;            /* when the last transfer of churn_leaders is over */
 
 static void churn_leaders(void)
@@ -602,7 +616,7 @@ bool ending(void)
 		  reach(a_node_joins_and_leaves) && reach(the_leader_changes);
 	loads = false;
 	if (!reached || !reach(keys_have_expired) || !reach(all_requests_work) || !reach(leases_have_ended) ||
-	    !reach(a_new_key_expires) || !reach(have_caught_up))
+	    !reach(a_new_key_expires) || !reach(have_caught_up) || !reach(the_preferred_node_leads))
 		return false;
 	if (set.outgrown && !set.machine && !set.in_memory && !outgrown_follower_returns())
 		return false;

@@ -308,7 +308,7 @@ void history_witness(struct node *n, char *line)
 	} else if (!strcmp(line, "repeats")) {
 		found("pages of registers do not fit together", "at %s", n->name);
 	} else if (!strcmp(line, "transfers")) {
-		members_hand_over(text);
+		members_hand_over(n, text);
 	} else {
 		uint64_t at = next_number(&text);
 

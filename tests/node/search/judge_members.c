@@ -24,8 +24,12 @@ void judge_transfer(const struct call *c)
 			found("transfer_ok is not true", "%s at %s", shown(c->request), c->node->name);
 }
 
-void members_hand_over(const char *to)
+void members_hand_over(const struct node *leader, const char *to)
 {
+	/* A transfer to a higher priority needs no request. */
+	EACH_NODE(n, nodes_in(json_pack("[s]", to)))
+		if (priority_of(n) > priority_of(leader))
+			return;
 	MUST_RESERVE(hand_overs, hand_over_room, hand_over_count + 1);
 	hand_overs[hand_over_count++] = (struct hand_over){ text_of("%s", to), world.now_ns };
 }

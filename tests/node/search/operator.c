@@ -103,6 +103,15 @@ uint64_t request_timeout_ns(void)
 	return SECOND + 12000 * set.disk_us + 6 * set.far_ms * MS + (set.machine ? SECOND : 0);
 }
 
+uint64_t priority_of(const struct node *n)
+{
+	uint64_t digits = set.priorities;
+
+	for (const struct node *earlier = world.node; earlier < n; earlier++)
+		digits /= 10;
+	return digits % 10;
+}
+
 /* --- Starting --- */
 
 static void add(struct arguments *a, const char *option, const char *value)
@@ -155,6 +164,7 @@ static void add_options(struct arguments *a, const struct node *n)
 {
 	add_number(a, "--request-timeout", request_timeout_ns() / MS, "ms");
 	add_number(a, "--election-timeout", set.election_ms, "ms");
+	add_number(a, "--priority", priority_of(n), "");
 	add_number(a, "--heartbeat", set.heartbeat_ms, "ms");
 	add_number(a, "--segment-size", set.segment_kb, "K");
 	add_number(a, "--memory", memory_budget_kb(n), "K");

@@ -31,6 +31,7 @@
 	X(passive, 0)                   /* the set with --roles acceptor */ \
 	X(voteless, 0)                  /* the set with --roles learner */ \
 	X(voteless_propose, 0)          /* they have the proposer role too */ \
+	X(priorities, 0)                /* one decimal digit per node; the last one is for n1 */ \
 	X(lease_reads, 0) \
 	X(metrics, 0) \
 	X(election_ms, 150) \
@@ -120,7 +121,7 @@ const char *plan_take(void);
 	X(fragments, 70) X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0) X(expiry, 35) \
 	X(progress, 25) X(minority, 4) X(overwrites, 8) X(large_replies, 8) X(large_register, 10) X(small_budget, 8) \
 	X(outgrown, 5) X(packing, 45) X(stranding, 8) X(markers, 20) X(tiny_memory, 8) X(clients, 25) \
-	X(last_copies, 0)
+	X(last_copies, 0) X(priorities, 30)
 
 struct features {
 #define X(name, percent) bool name;

@@ -222,6 +222,7 @@ nodeset running_nodes(void);
 /* The names with commas between them, each enclosed in `quote`. */
 const char *names_of(nodeset, const char *quote);
 uint64_t request_timeout_ns(void);
+uint64_t priority_of(const struct node *);
 /* TO_PAXOS: the new cluster uses Paxos. SAME_BACKUP: that of the last restore, not the newest one. */
 enum restore { AS_BEFORE, TO_PAXOS, SAME_BACKUP };
 

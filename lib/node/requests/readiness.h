@@ -1,0 +1,30 @@
+/*
+ * readiness: a follower measures whether it would be a good leader, while its leader asks for that.  See preference.h.
+ *
+ *     {"uptime_ms":8200,"flush_us":950,"unreachable":["n2"]}
+ *
+ * Followers exchange no messages, and an idle node does not use its disk.  So the follower polls the other voters, and causes
+ * flushes.  It reports nothing while it lacks space, needs a repair, or applies entries too slowly.
+ */
+#ifndef NODE_REQUESTS_READINESS_H
+#define NODE_REQUESTS_READINESS_H
+
+#include "lib/node/requests/wait_class.h"
+
+/* The shortest backoff, and the unit of all longer times in preference.c. */
+uint64_t readiness_probation_ns(const struct requests *);
+/* Notes whether the leader's latest message has requested the readiness. */
+void readiness_set_requested(struct requests *, bool is_requested);
+/* Adds the field `readiness` to a message for the leader, if it is requested and this node is ready. */
+void readiness_put(const struct requests *, struct buf *message);
+
+struct readiness_report {
+	uint64_t uptime_ns;
+	uint64_t flush_ns;              /* the last flush, or the running one if that has taken longer */
+	uint64_t unreachable;           /* one bit per position in the given members */
+};
+
+/* Returns false if the text is empty or invalid. */
+bool readiness_parse(struct wire_text, const struct members *, struct readiness_report *);
+
+#endif
