@@ -51,7 +51,8 @@ static const struct {
 	{ "wait-for", .examples = "kv put migration done &\nkv wait-for migration done && echo deploy  # prints deploy" },
 	{ "apply", "netfault -n 3 --listen unix:echo -- raft-node --volatile --machine cat &\nkv -s unix:echo apply hello",
 	  "The example replicates cat, which echoes each command.  See faultline-machine(5)." },
-	{ "lock", .examples = "kv lock report -- echo working  # prints working" },
+	{ "lock", .examples = "kv lock report -- echo working  # prints working\n"
+	  "kv lock report --wait 0s --conflict-exit-code 75 -- true" },
 	{ "elect", .examples = "kv elect scheduler -- echo elected  # prints elected" },
 	{ "leader", "kv lock report -- kv leader report", "To see the leader of the cluster instead, run 'kv health'." },
 	{ "lease", .examples = "kv lease worker --ttl 1m\nkv put workers/1 ready --lease worker" },

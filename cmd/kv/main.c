@@ -25,6 +25,7 @@ enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,
 	OPT_FROM, OPT_BINARY, OPT_INDEX, OPT_PREFIX, OPT_ALL, OPT_LEASE, OPT_TTL, OPT_WAIT, OPT_EXEC, OPT_SINCE,
 	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID, OPT_MIN_HOLD, OPT_INITIAL, OPT_CHECK,
+	OPT_CONFLICT_EXIT_CODE,
 };
 
 static const struct opt options[] = {
@@ -56,6 +57,8 @@ static const struct opt options[] = {
 	  "renewal (default: 10s)", OPT_TEXT, NULL, "Locks and leases" },
 	{ OPT_WAIT, "wait", "T", "lock, elect: wait at most T for the lock, which may be 0s (default: no limit)",
 	  OPT_TEXT, NULL, NULL },
+	{ OPT_CONFLICT_EXIT_CODE, "conflict-exit-code", "N", "lock, elect: exit with status N if the lock is still busy "
+	  "after --wait (default: 1)", OPT_TEXT, NULL, NULL },
 	{ OPT_MIN_HOLD, "min-hold", "T", "lock: keep the lock until T after it was taken, even if the command exits "
 	  "sooner (default: 0s)", OPT_TEXT, NULL, NULL },
 	{ OPT_JSON, "json", NULL, "print JSON", OPT_TEXT, NULL, "Output" },
@@ -102,10 +105,10 @@ static const struct verb {
 	{ { "apply", "COMMAND", "send a command to the nodes' --machine program", "raw json from", NULL, NULL },
 	  command_apply, 0, 1, "15s" },
 
-	{ { "lock", "NAME -- COMMAND", "run a command while holding a lock", "ttl wait min-hold", "mutex flock",
-	    "Locks and leases" }, command_lock, 2, SIZE_MAX, NULL },
-	{ { "elect", "NAME -- COMMAND", "run a daemon on one host at a time", "ttl wait", "campaign election", NULL },
-	  command_elect, 2, SIZE_MAX, NULL },
+	{ { "lock", "NAME -- COMMAND", "run a command while holding a lock", "ttl wait conflict-exit-code min-hold",
+	    "mutex flock", "Locks and leases" }, command_lock, 2, SIZE_MAX, NULL },
+	{ { "elect", "NAME -- COMMAND", "run a daemon on one host at a time", "ttl wait conflict-exit-code",
+	    "campaign election", NULL }, command_elect, 2, SIZE_MAX, NULL },
 	{ { "leader", "NAME", "print the holder of a lock, or the winner of an election", NULL, "holder", NULL },
 	  command_leader, 1, 1, NULL },
 	{ { "lease", "NAME [-- COMMAND]", "create a lease; keys bound to it are deleted when it ends", "ttl index",
@@ -294,6 +297,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_EXEC: s->command.exec = opt_last(o, s->command.exec); break;
 	case OPT_TTL: s->ttl = (struct opt_state){ .given = "--ttl", .argument = o->argument }; break;
 	case OPT_MIN_HOLD: s->command.min_hold_ns = duration_option(o, 0, UINT64_C(24) * 3600 * SECOND_NS); break;
+	case OPT_CONFLICT_EXIT_CODE: s->command.conflict_status = (enum exit_status)opt_number(o, 0, UINT8_MAX); break;
 	case OPT_WAIT: s->command.wait_ns = duration_option(o, 0, UINT64_C(365) * 24 * 3600 * SECOND_NS); break;
 	}
 	for (size_t i = 0; i < OPTIONS; i++)
@@ -313,7 +317,7 @@ static const struct verb *find_verb(const struct setup *s, const char *name)
 	return verb;
 }
 
-/* --in means --index and --c means --create, although --initial and --check start with these letters too. */
+/* --in means --index and --c means --create, although other options start with these letters too. */
 static void expand_abbreviations(int argc, char **argv)
 {
 	static char index[] = "--index", create[] = "--create";
@@ -398,7 +402,7 @@ static void offer(const struct opt_asked *asked)
 
 int main(int argc, char **argv)
 {
-	static struct setup s = { .command = { .wait_ns = UINT64_MAX } };
+	static struct setup s = { .command = { .wait_ns = UINT64_MAX, .conflict_status = EXIT_NO } };
 	const struct verb *verb;
 
 	hold_descriptors();

@@ -127,6 +127,34 @@ have_begun() {
 	assert_alone
 }
 
+@test "--conflict-exit-code is the status for a busy lock, also during a minimum hold" {
+	start kv lock conflict -- ./work sleep 60
+	eventually log_has begin
+	holder=$(kv leader conflict)
+	run -75 kv lock --wait 0s --conflict-exit-code 75 conflict -- touch ran
+	assert_output "kv: 'conflict' is held by '$holder'"
+	run -0 kv lock --wait 100ms --conflict-exit-code 0 conflict -- touch ran
+	run -255 kv elect --wait 0s --conflict-exit-code 255 conflict -- touch ran
+	kv lock --min-hold 1h conflict.hold -- true
+	run -75 kv lock --wait 0s --min-hold 1h --conflict-exit-code 75 conflict.hold -- touch ran
+	assert_output ''
+	assert [ ! -e ran ]
+}
+
+@test "--conflict-exit-code changes no other status, and --c still means --create" {
+	local lock=(kv lock --wait 0s --conflict-exit-code 75)
+	run -1 "${lock[@]}" other -- false
+	# shellcheck disable=SC2016  # for the command
+	run -4 "${lock[@]}" other -- sh -c 'kv release "$FAULTLINE_LEASE"'
+	run -4 "${lock[@]}" -s unix:absent -t 100ms other -- true
+	kv cas --c other.key 0 1
+	run -1 "${lock[@]}" other.key -- true
+	for code in 256 -1 x ''; do
+		run -2 kv lock --conflict-exit-code "$code" other -- true
+	done
+	run -2 kv lease --conflict-exit-code 75 other -- true
+}
+
 @test "--min-hold reports a failed command, and names the holder only on a terminal" {
 	run -137 kv lock period --min-hold 1h -- sh -c 'kill -KILL $$'
 	assert_output "kv: 'sh' was killed by signal 9"

@@ -157,11 +157,11 @@ __attribute__((noreturn))
 static void exit_held(const struct command *c, const char *holder)
 {
 	if (c->min_hold_ns && !isatty(STDERR_FILENO))
-		finish(EXIT_NO);
-	die(EXIT_NO, "'%s' is held by '%s'", c->about, holder);
+		finish(c->conflict_status);
+	die(c->conflict_status, "'%s' is held by '%s'", c->about, holder);
 }
 
-/* --wait is over: leaves the queue and exits with status 1, unless the lock has just become ours. */
+/* --wait is over: leaves the queue and exits, unless the lock has just become ours. */
 static void give_up(struct holding *h)
 {
 	char holder[LEASE_NAME_BYTES_MAX + 1];
@@ -177,7 +177,7 @@ static void give_up(struct holding *h)
 	release(h);
 	if (held)
 		exit_held(h->c, holder);
-	die(EXIT_NO, "'%s' was held by another client", h->c->about);
+	die(h->c->conflict_status, "'%s' was held by another client", h->c->about);
 }
 
 /* Reports a request without a reply within -t.  That is fatal, except in the queue or in an election within --wait. */
