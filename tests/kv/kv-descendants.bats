@@ -124,6 +124,44 @@ press() {
 	assert_exit 0
 	all_dead
 	assert [ -e term.daemon ]
+	assert_equal "$(grep '^kv:' errors)" "kv: killed the processes that 'sh' left running"
+}
+
+@test "lock, elect and lease report that they killed a background process, and keep the command's status" {
+	local command
+	for command in lock elect lease; do
+		run -7 kv --ttl 1m $command left.$command -- sh -c 'sleep 100 & exit 7'
+		assert_output "kv: killed the processes that 'sh' left running"
+	done
+	run -137 kv --ttl 1m lock left.signal -- sh -c 'setsid sleep 100 & kill -KILL $$'
+	assert_output "kv: killed the processes that 'sh' left running"
+}
+
+@test "lock: the report of killed processes keeps the command's status if standard error has no reader" {
+	run -0 python3 -c 'import os, subprocess, sys
+reader, writer = os.pipe()
+os.close(reader)
+print(subprocess.call(sys.argv[1:], stderr=writer))' kv --ttl 1m lock unread -- sh -c 'sleep 100 & exit 7'
+	assert_output 7
+}
+
+@test "lock: a zombie, a daemon and a process that dies with the command are not reported as killed" {
+	cat >zombie.py <<-'END'
+		import os
+		child = os.fork()
+		if child == 0:
+		    os._exit(0)
+		os.waitid(os.P_PID, child, os.WEXITED | os.WNOWAIT)
+		os.setsid()
+		with open("daemon.pid", "w") as file:
+		    print(os.getpid(), file=file)
+		os.execlp("sleep", "sleep", "100")
+	END
+	run -0 kv --ttl 1m lock zombie -- sh -c 'python3 zombie.py >/dev/null 2>&1 3>&- &
+		until [ -s daemon.pid ]; do sleep 0.01; done'
+	assert_output ''
+	run -137 kv --ttl 1m lock together -- sh -c 'sleep 100 & sleep 100 & kill -KILL 0'
+	assert_output ''
 }
 
 @test "lock and watch --exec: a daemon that a successful command starts keeps running" {

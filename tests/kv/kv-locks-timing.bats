@@ -130,3 +130,14 @@ contend() {
 	END
 	assert_equal "$(cat errors)" "kv: 'a' is lost: another client has released its lease"
 }
+
+@test "lock reports only a background process that is still running one second after the command" {
+	with_cluster <<-'END'
+		kv lock a -- bash -c 'exec > >(sleep 0.5; cat >log.job); echo done' 2>quiet
+		kv lock a -- sh -c '(sleep 2; touch late) &' 2>reported
+		sleep 3
+	END
+	assert_equal "$(cat quiet log.job)" 'done'
+	assert_equal "$(<reported)" "kv: killed the processes that 'sh' left running"
+	assert [ ! -e late ]
+}

@@ -241,7 +241,7 @@ have_begun() {
 @test "what a command leaves behind is gone before the lock is another's" {
 	run kv lock left -- ./work sh -c 'trap "" TERM; sleep 60 & echo left'
 	assert_success
-	assert_output left
+	assert_output "left"$'\n'"kv: killed the processes that './work' left running"
 	run kv lock left -- ./work true
 	assert_success
 	assert_alone

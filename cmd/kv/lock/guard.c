@@ -18,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { TEXT_BYTES = 128, REAP_BATCH = 100 };
+enum { TEXT_BYTES = 128, STAT_BYTES = 1024, REAP_BATCH = 100 };
 static const uint64_t NEVER = UINT64_MAX, LEFTOVER_NS = SECOND_NS, GRACE_NS = 5 * SECOND_NS, POLL_NS = 10 * MS_NS;
 
 /* --- Descendants --- */
@@ -62,8 +62,8 @@ static void add_children(struct buf *queue, pid_t parent)
 	globfree(&lists);
 }
 
-/* Signals and continues all descendants.  `group` (0: none) needs no /proc, and is skipped if the signal was typed. */
-static void signal_descendants(int sig, pid_t group, bool typed)
+/* Returns an array of struct child, which is empty without /proc.  The caller releases it. */
+static struct buf list_descendants(void)
 {
 	char self[TEXT_BYTES] = "";
 	struct buf queue = { 0 };
@@ -71,13 +71,74 @@ static void signal_descendants(int sig, pid_t group, bool typed)
 	/* The /proc of another pid namespace has the same numbers for other processes. */
 	if (readlink("/proc/self", self, sizeof(self) - 1) > 0 && strtol(self, NULL, 10) == getpid())
 		add_children(&queue, getpid());
-	/* The list is completed first, because a signal can orphan a process before it is found. */
 	for (size_t at = 0; at < queue.len; at += sizeof(struct child)) {
 		struct child *c = (void *)(queue.at + at);
 
 		if (is_ours(c))
 			add_children(&queue, c->pid);
 	}
+	return queue;
+}
+
+/* False if the thread with this stat file is a zombie, is exiting, or has received a fatal signal. */
+static bool is_thread_running(const char *path)
+{
+	enum { FLAGS_FIELD = 9, PENDING_FIELD = 31 };           /* in proc(5), where the name is field 2 */
+	enum { FLAG_EXITING = 0x4, FLAG_SIGNALED = 0x400 };     /* the kernel's PF_EXITING and PF_SIGNALED */
+	unsigned long long field[PENDING_FIELD + 1] = { 0 };
+	char text[STAT_BYTES] = "";
+	FILE *file = fopen(path, "re");
+	const char *at;
+
+	if (!file)
+		return false;
+	at = memrchr(text, ')', fread(text, 1, sizeof(text) - 1, file));
+	fclose(file);
+	for (int i = 3; at && i <= PENDING_FIELD; i++) {
+		at = strchr(at + 1, ' ');
+		if (at)
+			field[i] = strtoull(at, NULL, 10);
+	}
+	/* The kernel turns a fatal signal into a pending SIGKILL for each thread. */
+	return at && !(field[FLAGS_FIELD] & (FLAG_EXITING | FLAG_SIGNALED)) && !(field[PENDING_FIELD] & 1U << (SIGKILL - 1));
+}
+
+/* A process looks like a zombie after its first thread has exited, so all threads count. */
+static bool is_running(pid_t pid)
+{
+	char pattern[TEXT_BYTES];
+	glob_t threads = { 0 };
+	bool found = false;
+
+	snprintf(pattern, sizeof(pattern), "/proc/%d/task/*/stat", pid);
+	glob(pattern, GLOB_NOSORT, NULL, &threads);
+	for (size_t i = 0; i < threads.gl_pathc && !found; i++)
+		found = is_thread_running(threads.gl_pathv[i]);
+	globfree(&threads);
+	return found;
+}
+
+/* True if the caller may kill a running descendant in the process group or, with `anywhere`, also outside it. */
+static bool has_running_descendant(pid_t group, bool anywhere)
+{
+	struct buf all = list_descendants();
+	bool found = !all.len && group && !kill(-group, 0);     /* without /proc, only the group is visible */
+
+	for (size_t at = 0; at < all.len && !found; at += sizeof(struct child)) {
+		const struct child *c = (void *)(all.at + at);
+
+		found = (anywhere || getpgid(c->pid) == group) && !kill(c->pid, 0) && is_running(c->pid);
+	}
+	buf_release(&all);
+	return found;
+}
+
+/* Signals and continues all descendants.  `group` (0: none) needs no /proc, and is skipped if the signal was typed. */
+static void signal_descendants(int sig, pid_t group, bool typed)
+{
+	/* The list is completed first, because a signal can orphan a process before it is found. */
+	struct buf queue = list_descendants();
+
 	if (group && !typed && !kill(-group, sig))
 		kill(-group, SIGCONT);
 	/* A pid may be reused at any time, so a pidfd pins each process before its parent is verified. */
@@ -116,6 +177,7 @@ struct guard {
 	bool leased, cut;
 	bool interrupted;               /* the command did not end on its own, so no descendant may outlive it */
 	bool terminated;                /* all descendants got SIGTERM */
+	bool killed_leftovers;          /* a process that outlived the command got SIGTERM or SIGKILL */
 	uint64_t kill_ns;               /* when the remaining processes are killed, if that is before the limit */
 };
 
@@ -171,6 +233,13 @@ static bool reap(struct guard *g)
 	return true;
 }
 
+/* Call this before the remaining processes get a signal. */
+static void note_leftovers(struct guard *g)
+{
+	if (g->leased && !g->command && (g->group || g->interrupted))
+		g->killed_leftovers |= has_running_descendant(g->group, g->interrupted);
+}
+
 /* Returns when to look again, or 0 if it is time to kill what may not outlive the command. */
 static uint64_t enforce(struct guard *g)
 {
@@ -187,6 +256,7 @@ static uint64_t enforce(struct guard *g)
 		return 0;
 	if (g->interrupted && !g->terminated && (g->cut || !g->command)) {
 		g->terminated = true;
+		note_leftovers(g);
 		signal_descendants(SIGTERM, g->group, false);
 	}
 	/* The last member of the command's group need not be the guard's child, so its exit may bring no SIGCHLD. */
@@ -229,13 +299,14 @@ void guard_main(void *setup)
 	report((struct guard_report){ .kind = GUARD_STARTED, .value = g.command });
 	sigfillset(&all);
 	supervise(&g, signalfd(-1, &all, SFD_NONBLOCK), timerfd_create(CLOCK_BOOTTIME, 0));
+	note_leftovers(&g);
 	if (g.group || g.command)
 		kill(g.group ? -g.group : g.command, SIGKILL);
 	if (g.interrupted)
 		guard_kill_descendants();
 	while (g.group && waitpid(-g.group, NULL, 0) > 0)
 		;
-	report((struct guard_report){ GUARD_ENDED, g.status, g.cut });
+	report((struct guard_report){ GUARD_ENDED, g.status, g.cut, g.killed_leftovers });
 	/* kv first stops being a subreaper, so that it does not adopt the daemons that the command has left. */
 	for (struct guard_order order; recv(STDIN_FILENO, &order, sizeof(order), 0) > 0;)
 		if (order.spare)

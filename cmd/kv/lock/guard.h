@@ -28,6 +28,7 @@ struct guard_report {
 	enum { GUARD_STARTED, GUARD_STOPPED, GUARD_SIGNALLED, GUARD_ENDED } kind;
 	int value;
 	bool cut;                       /* the deadline has passed */
+	bool killed_leftovers;          /* as in struct run */
 };
 
 /* The function of the new process, for struct spawn.  All signals must be blocked. */

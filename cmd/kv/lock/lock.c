@@ -6,6 +6,7 @@
 #include "cmd/kv/lock/run.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -333,6 +334,15 @@ static void tell_failure(const char *program, int status)
 		warn("'%s' exited with status %d", program, WEXITSTATUS(status));
 }
 
+/* A closed standard error must not replace the command's exit status with SIGPIPE. */
+static void report_leftovers(const char *program)
+{
+	void (*previous)(int) = signal(SIGPIPE, SIG_IGN);
+
+	warn("killed the processes that '%s' left running", program);
+	signal(SIGPIPE, previous);
+}
+
 /* Runs the command while the lease is held.  False: the lease was lost, and the command is dead. */
 static bool run(struct holding *h, char **argv, int *status)
 {
@@ -363,6 +373,8 @@ static bool run(struct holding *h, char **argv, int *status)
 		tell_failure(*argv, run.status);
 	kept = !run.cut && release_after_command(h);
 	run_dismiss(&run, kept);
+	if (run.killed_leftovers && !run.cut)
+		report_leftovers(*argv);
 	if (kept)
 		return true;
 	tell_loss(h, &run);

@@ -270,6 +270,7 @@ bool run_has_ended(struct run *r)
 	r->unguarded = report.kind != GUARD_ENDED;
 	r->status = r->unguarded ? SIGKILL : report.value;
 	r->cut |= r->unguarded || report.cut;
+	r->killed_leftovers = report.killed_leftovers;
 	leased = false;
 	if (r->terminal >= 0) {
 		if (tcgetpgrp(r->terminal) == r->pid)

@@ -24,6 +24,7 @@ struct run {
 	int terminal;                   /* -1: there is none, or the command is in kv's process group */
 	bool cut;                       /* it was killed at its deadline, by run_kill, or because its guard died */
 	bool unguarded;                 /* its guard died */
+	bool killed_leftovers;          /* it ran under a lease, and processes that it left running were killed */
 	int status;                     /* its waitpid status, once it has exited */
 };
 
