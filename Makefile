@@ -84,7 +84,7 @@ COMMON_MODULES := lib/base $(wildcard lib/core/kit/*.c)
 REQUEST_MODULES    = format/operation_table.c format/request_table.c
 NODE_MODULES       = node core/flow core/kit/consensus format/log format/redis_value.c $(REQUEST_MODULES)
 hashring_MODULES   = core/ring $(REQUEST_MODULES)
-kv_MODULES         = client core/fault format/log format/plan
+kv_MODULES         = client core/fault format/log format/operation_table.c format/plan
 kv-redis_MODULES   = $(patsubst %,client/%.c,bytes client client_reply link race request servers unicast) core/ring/sha1.c \
 	format/redis_value.c
 kvload_MODULES     = client/exits.c client/link.c client/race.c core/fault format/bands.c format/plan format/trace

@@ -132,6 +132,49 @@ kv: input: no line from 51 on is stored: only keys that are strings or whole num
 	kv list --json | cmp - <(pairs 50)
 }
 
+@test "import names an unroutable key at any position of a batch, among pairs or operations" {
+	local line
+	start_groups
+	for line in 1 2 1000 1001 1002; do
+		seq -f "[\"{$line}%04.0f\",1]" 1500 | sed "${line}s/.*/[1.5,1]/" >input
+		run -1 kv import input
+		assert_line --regexp "^kv: input: no line from $line on is stored: .*kv --to GROUP\$"
+		kv list --json "{$line}" | cmp - <(head -n $((line - 1)) input)
+	done
+	printf '%s\n' '["add","n",1]' '' '["d",null]' '["add","n",1]' >input
+	run -1 kv import --operations input
+	assert_line --regexp '^kv: input: no line from 3 on is stored: .*kv --to GROUP$'
+	assert_equal "$(kv get n)" 1
+}
+
+@test "import names the unroutable line of a batch that cannot be split, and stores nothing of that batch" {
+	local operation remedy="correct it, or run 'kv --to GROUP import'"
+	start_groups
+	for operation in '["w",1.5,1]' '["unchanged","{t}a",1]' '["absent","{t}a",1]'; do
+		printf '%s\n' '["w","{t}a",1]' '' "$operation" '["missing","{t}b"]' >input
+		run -1 kv import --operations input
+		assert_line --index 0 --partial 'none of lines 1 to 4 is stored'
+		assert_line --index 1 "kv: input:3: this line cannot be routed: $remedy"
+	done
+	printf '%s\n' '["w","{t}a",1]' '["d"]' '["w","{t}b",1]' >input
+	run -1 kv import --operations input
+	assert_line 'kv: input:2: this operation has no key'
+	printf '%s\n' '["{t}a",1]' '[true,1]' '["{t}b",1]' >input
+	run -1 kv import --if '["missing","{t}c"]' input
+	assert_line "kv: input:2: this line cannot be routed: $remedy"
+	run -1 kv import --if '["missing",1.5]' input
+	assert_line "kv: the condition of --if cannot be routed: $remedy"
+	assert_equal "$(kv list)" ''
+}
+
+@test "import names an unroutable key whose long value is sent alone" {
+	start_groups
+	{ pairs 50 && printf '[1.5,"%0300000d"]\n["z",1]\n' 1; } >input
+	run -1 kv import input
+	assert_line --partial 'input:51: this line cannot be routed'
+	kv list --json | cmp - <(pairs 50)
+}
+
 @test "what stays refused stores nothing, and names the command that works" {
 	start_groups
 	pairs 50 >input
@@ -140,7 +183,7 @@ kv: input: no line from 51 on is stored: only keys that are strings or whole num
 	refute_output --partial 'are stored'
 	{ sed 's/^./["w",/' input && echo '["is","x",1]'; } >operations
 	run -1 kv import --operations operations
-	assert_output --regexp '^kv: operations: no line from 1 on is stored: .*kv txn'
+	assert_output --regexp '^kv: operations: no line from 1 on is stored: line 51 cannot be routed: .*kv txn'
 	assert_equal "$(kv list)" ''
 	for command in watch snapshot 'list --sessions' {lease,keep,release}' x' {lock,elect}' x -- true'; do
 		read -ra words <<<"$command"

@@ -5,7 +5,8 @@
  * Entries are applied in order, so a repeated key gets its last value.  If the import ends early, all lines up to the
  * one named in the error message are stored.  A condition is repeated in each entry.
  *
- * Once a shard router has refused a txn for its several owners, that txn and all later ones go through split.h.
+ * Once a shard router has refused a txn for its several owners or an unroutable key, that txn and all later ones go
+ * through split.h.
  */
 #include "lib/base/line.h"
 #include "cmd/kv/keys/data.h"
@@ -38,10 +39,12 @@ struct import {
 	const char *name;               /* of the input */
 	struct request request;         /* the txn being built */
 	size_t operations;              /* in that txn, including the condition */
+	struct buf sent_txn;            /* its array of operations, while a ring may refuse it; else empty */
 	uint64_t line;                  /* the number of the last line read */
 	uint64_t last[PIPELINE_MAX];    /* the last line of each request in flight */
 	uint64_t sent, heard;           /* counts of requests and of replies */
 	uint64_t stored;                /* up to this line */
+	uint64_t keyless;               /* the first line whose operation has no key; 0: none */
 	bool forbidden;                 /* the client lacked a right */
 	bool refused;                   /* a request was refused */
 	bool warned;                    /* an ambiguous pair was reported */
@@ -87,6 +90,46 @@ static void give_up(const struct import *im, const char *why)
 	command_no_answer(im->command);
 }
 
+static struct wire_text sent_operations(const struct import *im)
+{
+	return (struct wire_text){ im->sent_txn.at, im->sent_txn.len };
+}
+
+static bool is_unroutable(const struct wire_line *reply)
+{
+	return client_is_error(reply, WIRE_ABORT) && wire_reason_of(reply) == REASON_UNROUTABLE;
+}
+
+/* True if the router has refused a txn that split.h takes over.  A split also stores the lines before an unroutable key. */
+static bool must_split(const struct import *im, const struct wire_line *reply)
+{
+	if (!im->sent_txn.len || im->command->condition)
+		return false;
+	return split_is_needed(reply) || (is_unroutable(reply) && split_find_dependent(sent_operations(im)) == SIZE_MAX);
+}
+
+/* Names the line for which the router has refused the last request. */
+static void report_unroutable(struct import *im)
+{
+	static const char remedy[] = "correct it, or run 'kv --to GROUP import'";
+	uint64_t line = im->line;
+
+	if (im->sent_txn.len) {
+		size_t position = split_find_unroutable(im->command, im->pipeline, sent_operations(im));
+
+		if (position == SIZE_MAX) {
+			warn("%s: one of these lines cannot be routed: %s", im->name, remedy);
+			return;
+		}
+		if (position == 0 && im->command->condition) {
+			warn("the condition of --if cannot be routed: %s", remedy);
+			return;
+		}
+		line = im->line_of[position];
+	}
+	warn("%s:%ju: this line cannot be routed: %s", im->name, (uintmax_t)line, remedy);
+}
+
 /* Takes the reply to the oldest request, and reports a refusal. */
 static void hear_one(struct import *im)
 {
@@ -97,7 +140,7 @@ static void hear_one(struct import *im)
 
 	if (!answer)
 		give_up(im, NULL);
-	if (split_is_needed(answer) && !im->direct && !im->command->condition) {
+	if (must_split(im, answer)) {
 		im->splits = true;
 		return;
 	}
@@ -118,6 +161,10 @@ static void hear_one(struct import *im)
 		     why);
 	if (split_is_needed(answer))
 		warn("--if guards only the keys of its own group: omit it, or run 'kv --to GROUP import' for each group");
+	else if (is_unroutable(answer) && !im->direct)
+		report_unroutable(im);
+	else if (im->keyless > before && im->keyless <= last)
+		warn("%s:%ju: this operation has no key", im->name, (uintmax_t)im->keyless);
 }
 
 /* Takes a reply.  After a refusal, waits for the remaining replies and exits. */
@@ -152,12 +199,19 @@ static void send(struct import *im, const char *type)
 		hear(im);
 }
 
-static void send_split(struct import *im, const struct buf *members)
+static void send_split(struct import *im)
 {
-	struct wire_text txn = { members->at + strlen(TXN_FIELD), members->len - strlen(TXN_FIELD) };
-	struct split_result result = split_run(im->command, im->pipeline, txn);
-	uintmax_t first = im->line_of[result.done];
+	size_t dependent = split_find_dependent(sent_operations(im));
+	struct split_result result = { .status = EXIT_NO };
+	uintmax_t first;
 
+	if (dependent == SIZE_MAX)
+		result = split_run(im->command, im->pipeline, sent_operations(im));
+	else
+		snprintf(result.why, sizeof(result.why), "line %ju cannot be routed: only w, d, add, append and ttl with a key "
+			 "can be split over several groups; run other operations with kv txn, or with kv --to GROUP import",
+			 (uintmax_t)im->line_of[dependent]);
+	first = im->line_of[result.done];
 	im->has_stored |= result.done > 0;
 	if (!result.status) {
 		im->stored = im->line;
@@ -174,21 +228,21 @@ static void send_split(struct import *im, const struct buf *members)
 
 static void send_txn(struct import *im)
 {
-	struct buf copy = { 0 };
+	struct buf *members = &im->request.members;
 
 	if (!im->operations)
 		return;
-	buf_putc(&im->request.members, ']');
+	buf_putc(members, ']');
 	if (!im->direct)
-		buf_add(&copy, im->request.members.at, im->request.members.len);
+		buf_add(&im->sent_txn, members->at + strlen(TXN_FIELD), members->len - strlen(TXN_FIELD));
 	if (im->command->operations)
 		lease_put_guard(&im->request, im->command);
 	if (!im->splits)
 		send(im, "txn");
 	if (im->splits)
-		send_split(im, &copy);
-	buf_release(&copy);
-	buf_release(&im->request.members);
+		send_split(im);
+	buf_release(&im->sent_txn);
+	buf_release(members);
 	im->operations = 0;
 }
 
@@ -214,7 +268,7 @@ static void refuse(struct import *im, const char *why)
 }
 
 /* An input line.  An operation is in `all`, and a write also sets key and value.  A pair leaves `all` empty. */
-struct operation { struct wire_text all, key, value; };
+struct operation { struct wire_text all, key, value; bool is_keyless; };
 
 static void put(struct import *im, const struct operation *op)
 {
@@ -269,6 +323,7 @@ static bool is_operation(struct operation *op, struct wire_value line)
 	size_t words = value_elements(line, word, 4);
 
 	op->all = line.json;
+	op->is_keyless = words < 2;
 	if (words == 3 && wire_is(&word[0], "w")) {
 		op->key = word[1].json;
 		op->value = word[2].json;
@@ -377,6 +432,8 @@ static void take(struct import *im, const char *line, size_t len)
 		refuse(im, why.error);
 	if (!(im->command->operations ? is_operation : is_pair)(&op, value))
 		refuse_shape(im, value, "");
+	if (op.is_keyless && !im->keyless)
+		im->keyless = im->line;
 	if (!im->command->operations && !im->command->json_keys && (*op.key.p == '[' || *op.key.p == '{'))
 		check_ambiguous(im, value);
 	add(im, &op);

@@ -1,6 +1,7 @@
 /* split: see split.h */
 #include "cmd/kv/keys/split.h"
 #include "cmd/kv/keys/data.h"
+#include "lib/format/operation_table.h"
 
 #include <stdio.h>
 
@@ -58,6 +59,20 @@ static bool is_independent(const struct wire_value *name)
 }
 
 /* A condition also guards the operations before it, so none of them may run. */
+size_t split_find_dependent(struct wire_text operations)
+{
+	struct wire_value word[2];
+	struct wire_text json;
+	struct wire_walk walk;
+	size_t position = 0;
+
+	for (bool more = wire_walk_init(&walk, operations); more && !wire_walk_ended(&walk); position++)
+		if (wire_walk_tuple(&walk, &json, word, 2) < 2 || !is_independent(&word[0]))
+			return position;
+	return SIZE_MAX;
+}
+
+/* Stops before an operation without a key. */
 static void parse_operations(struct split *s, struct wire_text array)
 {
 	struct wire_value word[2];
@@ -65,11 +80,8 @@ static void parse_operations(struct split *s, struct wire_text array)
 	struct wire_walk walk;
 
 	for (bool more = wire_walk_init(&walk, array); more && !wire_walk_ended(&walk);) {
-		if (wire_walk_tuple(&walk, &json, word, 2) < 2 || !is_independent(&word[0])) {
-			fail(s, EXIT_NO, "only w, d, add, append and ttl can be split over several groups; "
-			     "run other operations with kv txn, or with kv --to GROUP import");
+		if (wire_walk_tuple(&walk, &json, word, 2) < 2)
 			return;
-		}
 		MUST_RESERVE(s->operation, s->room, s->count + 1);
 		s->operation[s->count++] = (struct operation){ .json = json, .key = word[1].json };
 	}
@@ -107,9 +119,40 @@ static void locate(struct split *s)
 	if (reply && client_is(reply, "shards_ok"))
 		assign_owners(s, reply);
 	else if (reply && client_is_error(reply, WIRE_NOT_SUPPORTED))
-		fail(s, EXIT_NO, "the keys have several owners, and the router is too old to locate them: upgrade and restart it");
+		fail(s, EXIT_NO, "the router is too old to locate the keys: upgrade and restart it");
 	else
 		fail_with_reply(s, reply);
+}
+
+/* Returns the position of the first operation with such operands, or SIZE_MAX. */
+static size_t find_operands(struct wire_text operations, enum op_operands operands)
+{
+	struct wire_value name;
+	struct wire_text json;
+	struct wire_walk walk;
+	enum op_kind kind;
+	size_t position = 0;
+
+	for (bool more = wire_walk_init(&walk, operations); more && !wire_walk_ended(&walk); position++)
+		if (wire_walk_tuple(&walk, &json, &name, 1) && op_kind_of(&name, &kind) && op_rows[kind].operands == operands)
+			return position;
+	return SIZE_MAX;
+}
+
+size_t split_find_unroutable(struct command *c, struct pipeline *pipeline, struct wire_text operations)
+{
+	struct split s = { .command = c, .pipeline = pipeline };
+	size_t position = find_operands(operations, OPERANDS_SESSION);
+
+	parse_operations(&s, operations);
+	locate(&s);
+	free(s.operation);
+	if (s.next_refusal && s.count < position)
+		return s.count;
+	/* Only some routers refuse a log index, so it is to blame only if nothing else is. */
+	if (position == SIZE_MAX && s.is_located)
+		return find_operands(operations, OPERANDS_KEY_INDEX);
+	return position;
 }
 
 /* --- Rounds --- */

@@ -24,7 +24,15 @@ struct split_result {
 /* True for a router's refusal of a txn whose keys have several owners. */
 bool split_is_needed(const struct wire_line *reply);
 
-/* `operations` is a JSON array.  The pipeline must be empty, and is empty again after a success. */
+/* In the functions below, `operations` is a JSON array, and the pipeline must be empty. */
+
+/* Returns the position of the first operation that prevents a split, such as a condition, or SIZE_MAX. */
+size_t split_find_dependent(struct wire_text operations);
+
+/* For operations that a router has refused as unroutable: returns the position of one that is to blame, or SIZE_MAX. */
+size_t split_find_unroutable(struct command *, struct pipeline *, struct wire_text operations);
+
+/* No operation may be dependent.  The pipeline is empty again after a success. */
 struct split_result split_run(struct command *, struct pipeline *, struct wire_text operations);
 
 #endif
