@@ -3,6 +3,7 @@
 #include "cmd/kv/admin/net.h"
 #include "cmd/kv/command/command.h"
 #include "lib/base/cli/value.h"
+#include "lib/format/plan/plan.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -100,6 +101,17 @@ static void offer_faults(void)
 		opt_offer(net_command(i)->name, net_command(i)->help);
 }
 
+/* Only the nodes of a cluster have a leader, and they reply to status. */
+static void offer_leader(struct command *c, const char *fault, void (*offer)(const char *))
+{
+	static const char *const none[] = { NULL };
+
+	for (size_t i = 0; plan_command(i); i++)
+		if (!strcmp(plan_command(i)->name, fault) && !opt_is_among("heal calm", fault) &&
+		    offer_from_reply(c, "*", &(struct request){ .type = "status" }, none, offer))
+			offer(NET_LEADER);
+}
+
 static bool is_one(const char *what, const char *const *words)
 {
 	while (*words && strcmp(*words, what) != 0)
@@ -125,6 +137,7 @@ static bool is_link(const struct opt_asked *asked)
 void command_offer(struct command *c, const struct opt_asked *asked)
 {
 	static const char *const nodes[] = { "NODE", "FAULT", NULL };
+	void (*offer)(const char *) = is_link(asked) ? offer_links : offer_word;
 
 	signal(SIGALRM, give_up);
 	alarm(LIMIT_S);
@@ -133,5 +146,7 @@ void command_offer(struct command *c, const struct opt_asked *asked)
 	else if (is_key(asked))
 		offer_keys(c, asked->begun);
 	else if (is_one(asked->what, nodes))
-		offer_nodes(c, is_link(asked) ? offer_links : offer_word);
+		offer_nodes(c, offer);
+	if (!strcmp(asked->what, "FAULT") && asked->operands > 1)
+		offer_leader(c, asked->operand[1], offer);
 }

@@ -73,9 +73,9 @@ static const struct {
 	{ "change", START_REGISTERS "kv -s unix:paxos change owner null alice  # prints alice",
 	  "Only paxos-node has registers." },
 	{ "net", "kv net partition n1 n2,n3 && kv net heal\n"
-	  "kv net crash \"$(kv health --json | jq -r .leader)\" for 5s  # the leader",
+	  "kv net crash leader for 5s",
 	  "NODES are names such as n1,n2, or '*' for all, or '?' for a random node.\n"
-	  "'kv health' prints the name of the leader.\nAppend 'for T' to end a fault after T.  See faultline-plan(5)." },
+	  "'leader' stands for the cluster's leader.\nAppend 'for T' to end a fault after T.  See faultline-plan(5)." },
 };
 
 static void print_fault_names(void)

@@ -169,7 +169,7 @@ static const struct opt_tool tool = {
 		.summary = "The client of a replicated key-value store, at -s ADDR or $FAULTLINE_SERVER.\n"
 			   "'kv help COMMAND' has examples.  To add nodes, see 'kv help join'.",
 		.examples = START_CLUSTER "\n" START_EXPORT "; kv put greeting hello; kv get greeting\n"
-			    "kv net crash \"$(kv health --json | jq -r .leader)\"  # crash the leader",
+			    "kv net crash leader",
 		.commands = "get put delete list watch lock health status join net",
 	},
 	.explain = help_explain,

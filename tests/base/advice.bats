@@ -112,7 +112,7 @@ crashes_by_role() {
 	[[ $(nodes_down) == n[123] && $(nodes_down) != "$leader" ]]
 	paste_advice 'run: ' kv -s unix:net net restart follower
 	assert_equal "$(nodes_down)" ''
-	FAULTLINE_SERVER=unix:net paste_advice 'run: ' kv net crash leader
+	FAULTLINE_SERVER=unix:net paste_advice 'run: ' kv net crash primary
 	assert_equal "$advice" "kv net crash $leader"
 	assert_equal "$(nodes_down)" "$leader"
 }
@@ -130,7 +130,7 @@ crashes_by_role() {
 	export FAULTLINE_SERVER=unix:net
 	kv wait caught-up
 	leader=$(node_with_role leader)
-	paste_advice 'run: ' kv net link 'leader>*' delay=1ms
+	paste_advice 'run: ' kv net link 'primary>*' delay=1ms
 	assert_equal "$advice" "kv net link '$leader>*' delay=1ms"
 	paste_advice 'run: ' kv net partition leader followers for 1ms
 	assert_regex "$advice" "^kv net partition $leader n[123],n[123] for 1ms\$"
@@ -138,7 +138,7 @@ crashes_by_role() {
 	assert_equal "$advice" "kv net isolate $leader for 1ms"
 	paste_advice 'run: ' kv net kill all
 	assert_equal "$(nodes_down | xargs)" 'n1 n2 n3'
-	run -2 kv net pause leader
+	run -2 kv net pause follower
 	assert_line --index 1 --partial 'no node with that role'
 }
 

@@ -13,16 +13,13 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 static const uint64_t PAUSE_NS = UINT64_C(20) * 1000000;
 
-/* Prints an error reply.  Returns the exit status for the network's meaning of its code. */
-static enum exit_status report_error(const struct command *c, const struct wire_line *answer, const char *type)
+/* Returns the exit status for the network's meaning of an error code. */
+static enum exit_status status_of(uint64_t code)
 {
-	char text[CLIENT_TEXT_BYTES];
-	uint64_t code = command_code(c, answer, text);
-
-	warn("cannot %s: %s", strcmp(type, "rights") ? c->operand[0] : "reload the rights", text);
 	if (code == WIRE_FORBIDDEN || code == WIRE_MALFORMED || code == WIRE_NOT_SUPPORTED)
 		return EXIT_USAGE;
 	return code == WIRE_ABORT || code == WIRE_PRECONDITION ? EXIT_NO : EXIT_SYSTEM;
@@ -30,9 +27,13 @@ static enum exit_status report_error(const struct command *c, const struct wire_
 
 static const struct wire_line *require(const struct command *c, const struct wire_line *answer, const char *type)
 {
-	if (!client_is_ok(answer, type))
-		finish(report_error(c, answer, type));
-	return answer;
+	char text[CLIENT_TEXT_BYTES];
+	enum exit_status status;
+
+	if (client_is_ok(answer, type))
+		return answer;
+	status = status_of(command_code(c, answer, text));
+	die(status, "cannot %s: %s", strcmp(type, "rights") ? c->operand[0] : "reload the rights", text);
 }
 
 static const struct wire_line *call(struct command *c, struct request *r)
@@ -215,34 +216,53 @@ static void refuse_setting(const char *kv, char **operand)
 	}
 }
 
+/* Returns the exit status.  After a refusal, the reason is in `why`. */
+static enum exit_status send_order(struct command *c, const struct fault_order *o, char why[static CLIENT_TEXT_BYTES])
+{
+	enum exit_status status = EXIT_DONE;
+	const struct wire_line *reply;
+	struct buf text = { 0 };
+	struct request r;
+
+	plan_print(&text, o, false);
+	r = split(&text);
+	reply = ask_at_most_once(c, &r);
+	if (client_is_ok(reply, r.type))
+		print_warning(reply);
+	else
+		status = status_of(command_code(c, reply, why));
+	buf_release(&text);
+	return status;
+}
+
+/* The fault is first sent as it was typed, so that any node, proxy or client with the name `leader` takes precedence. */
 static void order(struct command *c)
 {
+	char why[CLIENT_TEXT_BYTES], leader[WIRE_NAME_BYTES_MAX + 1];
+	enum exit_status status;
 	struct fault_order o;
 	struct plan_error error;
-	struct request r;
-	struct buf text = { 0 };
-	const struct wire_line *reply;
 
 	for (size_t i = 1; i < c->operands; i++)
 		c->operand[i] = opt_list_trim(c->operand[i]);
 	if (plan_words(&o, (int)c->operands, c->operand, &error))
 		die_usage("%s", error.why);
-	plan_print(&text, &o, false);
-	r = split(&text);
-	reply = ask_at_most_once(c, &r);
-	if (!client_is_ok(reply, r.type)) {
-		enum exit_status status = report_error(c, reply, r.type);
-
+	status = send_order(c, &o, why);
+	if (status == EXIT_USAGE && net_name_leader(c, &o, leader)) {
+		status = send_order(c, &o, why);
+		if (status || isatty(STDERR_FILENO))
+			warn("'" NET_LEADER "' is %s", leader);
+	}
+	if (status) {
+		warn("cannot %s: %s", c->operand[0], why);
 		if (status == EXIT_USAGE)
 			net_advise_on_roles(c);
 		die_silently(status);
 	}
-	print_warning(reply);
 	if (o.settings.set & FAULT_SET_RESET && !(o.settings.set & FAULT_SET_RESET_RELATIVE) && !o.settings.reset_ns)
 		warn("reset=0s turns resets off; reset=+0s resets connections immediately");
 	if (o.settings.set & FAULT_SET_LIMIT && !(o.settings.set & FAULT_SET_LIMIT_RELATIVE) && !o.settings.limit_bytes)
 		warn("limit=0 turns the limit off; limit=+0 closes connections immediately");
-	buf_release(&text);
 	fault_order_release(&o);
 }
 

@@ -17,9 +17,19 @@ void net_list_faults(struct buf *);
  */
 void net_check_command(const char *kv, char **operand);
 
+/* In a fault, this word stands for the cluster's leader, unless a node has this name. */
+#define NET_LEADER "leader"
+
 /*
- * Call this after the network has refused a fault.  If the fault has a role such as `leader` in place of a node's name,
- * prints the same command with the node that has the role.
+ * Call this after the network has refused a fault.  Replaces NET_LEADER in the fault with the name of a node, which is also
+ * stored in `leader`.  Returns false if there is nothing to replace, and exits if the word does not stand for one node.
+ */
+struct fault_order;
+bool net_name_leader(struct command *, struct fault_order *, char leader[static WIRE_NAME_BYTES_MAX + 1]);
+
+/*
+ * Call this after the network has refused a fault.  If the fault has another role, such as `follower`, in place of a node's
+ * name, prints the same command with the node that has the role.
  */
 void net_advise_on_roles(struct command *);
 
