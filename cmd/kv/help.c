@@ -47,7 +47,8 @@ static const struct {
 	{ "import", .examples = "echo '[\"color\",\"red\"]' | kv import\nkv get color  # prints red" },
 	{ "txn", .examples = "kv txn '[\"missing\",\"owner\"]' '[\"w\",\"owner\",\"bob\"]' '[\"add\",\"claims\",1]'\n"
 	  "kv get owner  # prints bob" },
-	{ "watch", .examples = "kv put users/alice admin\nkv watch --initial users/ | head -n 1" },
+	{ "watch", .examples = "kv put users/alice admin\nkv watch --initial users/ | head -n 1",
+	  .note = "To reload a service once per burst of changes, use --debounce 1s --exec 'systemctl reload app'." },
 	{ "wait-for", .examples = "kv put migration done &\nkv wait-for migration done && echo deploy  # prints deploy" },
 	{ "apply", "netfault -n 3 --listen unix:echo -- raft-node --volatile --machine cat &\nkv -s unix:echo apply hello",
 	  "The example replicates cat, which echoes each command.  See faultline-machine(5)." },

@@ -25,7 +25,7 @@ enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,
 	OPT_FROM, OPT_BINARY, OPT_INDEX, OPT_PREFIX, OPT_ALL, OPT_LEASE, OPT_TTL, OPT_WAIT, OPT_EXEC, OPT_SINCE,
 	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID, OPT_MIN_HOLD, OPT_INITIAL, OPT_CHECK,
-	OPT_CONFLICT_EXIT_CODE,
+	OPT_CONFLICT_EXIT_CODE, OPT_DEBOUNCE,
 };
 
 static const struct opt options[] = {
@@ -67,6 +67,8 @@ static const struct opt options[] = {
 	{ OPT_INITIAL, "initial", NULL, "watch: print the current keys first, and then their changes", OPT_TEXT, NULL,
 	  NULL },
 	{ OPT_EXEC, "exec", "COMMAND", "watch: run COMMAND for each change", OPT_TEXT, NULL, NULL },
+	{ OPT_DEBOUNCE, "debounce", "T", "watch --exec: run COMMAND once for a burst of changes, after T without a "
+	  "change, or at the latest after 10 times T", OPT_TEXT, NULL, NULL },
 	{ OPT_SINCE, "since", "INDEX", "wait-for: wait for a change after this index", OPT_TEXT, NULL, NULL },
 	{ OPT_CHECK, "check", NULL, "backup: verify FILE without a cluster, and print its index and number of keys",
 	  OPT_TEXT, NULL, NULL },
@@ -98,7 +100,7 @@ static const struct verb {
 	    NULL }, command_import, 0, 1, NULL },
 	{ { "txn", "[OPERATIONS ...]", "run several operations as one atomic transaction", NULL,
 	    "transaction multi ttl expire persist", NULL }, command_txn, 0, SIZE_MAX, NULL },
-	{ { "watch", "[PREFIX]", "print changes as they happen", "initial from exec json",
+	{ { "watch", "[PREFIX]", "print changes as they happen", "initial from exec debounce json",
 	    "subscribe follow tail", NULL }, command_watch, 0, 1, NULL },
 	{ { "wait-for", "K [V]", "wait until a key exists, has the value V, or changes", "raw json-keys since", "await",
 	    NULL }, command_wait_for, 1, 2, "24h" },
@@ -295,6 +297,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_CHECK: s->command.check = true; break;
 	case OPT_INITIAL: s->command.initial = true; break;
 	case OPT_EXEC: s->command.exec = opt_last(o, s->command.exec); break;
+	case OPT_DEBOUNCE: s->command.debounce_ns = duration_option(o, MS_NS, UINT64_C(24) * 3600 * SECOND_NS); break;
 	case OPT_TTL: s->ttl = (struct opt_state){ .given = "--ttl", .argument = o->argument }; break;
 	case OPT_MIN_HOLD: s->command.min_hold_ns = duration_option(o, 0, UINT64_C(24) * 3600 * SECOND_NS); break;
 	case OPT_CONFLICT_EXIT_CODE: s->command.conflict_status = (enum exit_status)opt_number(o, 0, UINT8_MAX); break;

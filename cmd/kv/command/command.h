@@ -30,6 +30,7 @@ struct command {
 	const char *lease_id;           /* or NULL */
 	uint64_t ttl_ns, wait_ns;       /* ttl_ns 0: put sets no timer; wait_ns UINT64_MAX: for ever */
 	uint64_t min_hold_ns;           /* 0: the lock is released when the command exits */
+	uint64_t debounce_ns;           /* 0: --exec runs its command for each change */
 	enum exit_status conflict_status;       /* for a busy lock; any status from 0 to 255 */
 	char node[WIRE_NAME_BYTES_MAX + 1];     /* that has what is asked for in pieces */
 	const char *about;              /* the operand that messages name, or NULL */

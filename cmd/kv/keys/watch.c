@@ -1,5 +1,5 @@
 /*
- * watch: the changes of a prefix, printed as they happen, or a command run for each.
+ * watch: the changes of a prefix, printed as they happen, or a command run for each change or burst of changes.
  */
 #include "lib/base/err.h"
 #include "lib/base/visible.h"
@@ -78,12 +78,12 @@ static void tell_status(const char *command, uint64_t index, int status)
 		     (uintmax_t)index);
 }
 
-/* The line is the standard input of the command, in a file because the command need not read it. */
-static void run(const char *command, const struct watch_event *event, const struct buf *line)
+/* The lines are the standard input of the command, in a file because the command need not read it. */
+static void run(const char *command, const struct watch_event *event, const struct buf *lines)
 {
 	int in = memfd_create("event", MFD_CLOEXEC);
 
-	if (in < 0 || !write_all(in, line->at, line->len) || lseek(in, 0, SEEK_SET))
+	if (in < 0 || !write_all(in, lines->at, lines->len) || lseek(in, 0, SEEK_SET))
 		die(EXIT_SYSTEM, "cannot run '%s': %s", command, strerror(errno));
 	set_environment(event);
 	flush_output();
@@ -91,6 +91,82 @@ static void run(const char *command, const struct watch_event *event, const stru
 	close(in);
 	if (run_signal())
 		raise(run_signal());
+}
+
+/* --- --debounce --- */
+
+/* A burst ends at the latest after so many times --debounce, or when it has so many bytes. */
+enum { BURST_PERIODS_MAX = 10, BURST_BYTES_MAX = 64 << 20 };
+
+/* The changes that wait for the next run of the command. */
+static struct {
+	struct buf lines;
+	size_t last_start;              /* the offset of the last line */
+	uint64_t first_ns, last_ns;     /* when the first and the last change arrived */
+} burst;
+
+static void add_to_burst(const struct watch_event *event)
+{
+	burst.last_ns = monotonic_ns();
+	if (!burst.lines.len)
+		burst.first_ns = burst.last_ns;
+	burst.last_start = burst.lines.len;
+	write_event(&burst.lines, event);
+}
+
+/* Returns when to run the command unless another change arrives, or UINT64_MAX if no change waits. */
+static uint64_t burst_end_ns(uint64_t debounce_ns)
+{
+	if (!burst.lines.len)
+		return UINT64_MAX;
+	if (burst.lines.len >= BURST_BYTES_MAX)
+		return 0;
+	return earlier(burst.last_ns + debounce_ns, burst.first_ns + BURST_PERIODS_MAX * debounce_ns);
+}
+
+static void run_burst(const char *command)
+{
+	const struct wire_text last_line = { burst.lines.at + burst.last_start, burst.lines.len - burst.last_start - 1 };
+	struct wire_value field[3];
+	struct watch_event last;
+
+	wire_body(WIRE_NAMES("index", "key", "value"), last_line, field);
+	last = (struct watch_event){ .key = field[1], .value = field[2] };
+	if (!wire_u64(&field[0], &last.index))
+		abort();
+	run(command, &last, &burst.lines);
+	buf_release(&burst.lines);
+}
+
+/* Collects all changes up to now, so that a backlog is one burst even if it takes longer than --debounce to arrive. */
+static void collect_backlog(struct watch_stream *w)
+{
+	struct watch_event event;
+
+	if (!watch_stream_stop_at_present(w))
+		return;
+	while (watch_stream_next(w, &event, monotonic_ns() + w->command->timeout_ns))
+		add_to_burst(&event);
+	w->stop = 0;
+}
+
+__attribute__((noreturn))
+static void watch_bursts(const struct command *c, struct watch_stream *w)
+{
+	struct watch_event event;
+
+	if (c->from)
+		collect_backlog(w);
+	for (;;) {
+		uint64_t end_ns = burst_end_ns(c->debounce_ns);
+
+		if (monotonic_ns() >= end_ns) {
+			run_burst(c->exec);
+			collect_backlog(w);
+		} else if (watch_stream_next(w, &event, end_ns)) {
+			add_to_burst(&event);
+		}
+	}
 }
 
 /* --- The command --- */
@@ -123,6 +199,10 @@ static void report(const struct command *c, const struct watch_event *event)
 {
 	static struct buf line;
 
+	if (c->debounce_ns) {
+		add_to_burst(event);
+		return;
+	}
 	line.len = 0;
 	write_event(&line, event);
 	if (c->exec)
@@ -141,6 +221,8 @@ void command_watch(struct command *c)
 
 	if (c->initial && c->from)
 		die_usage("watch takes --initial or --from, not both");
+	if (c->debounce_ns && !c->exec)
+		die_usage("watch takes --debounce only with --exec");
 	watch_stream_init(&w, c, read_from(c));
 	request_string(&w.filter, "prefix", prefix);
 	w.reader = STDOUT_FILENO;
@@ -149,6 +231,8 @@ void command_watch(struct command *c)
 		command_no_answer(c);
 	if (c->initial)
 		initial_keys(&w, prefix, report);
+	if (c->debounce_ns)
+		watch_bursts(c, &w);
 	while (watch_stream_next(&w, &event, UINT64_MAX))
 		report(c, &event);
 }

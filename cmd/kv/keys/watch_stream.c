@@ -1,6 +1,7 @@
 /* watch_stream: see watch_stream.h */
 #include "cmd/kv/keys/watch_stream.h"
 #include "lib/base/err.h"
+#include "cmd/kv/command/shards.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -330,6 +331,26 @@ void watch_stream_suspend(struct watch_stream *w)
 	if (w->id && !client_send(&w->command->client, &all, 0, monotonic_ns() + RENEW_NS))
 		link_close(&w->command->client.link);
 	w->id = 0;
+}
+
+/* A second connection leaves the watch in place.  A suspended watch would need changes that the nodes may have discarded. */
+bool watch_stream_stop_at_present(struct watch_stream *w)
+{
+	struct watch_stream *probe;
+
+	if (!w->command->addresses || w->old)
+		return false;
+	probe = must_malloc(sizeof(*probe));
+	watch_stream_init(probe, shards_open_command(w->command, w->command->to), 0);
+	buf_add(&probe->filter.members, w->filter.members.at, w->filter.members.len);
+	w->stop = watch_stream_start(probe, monotonic_ns() + w->command->timeout_ns) ? probe->index : 0;
+	watch_stream_suspend(probe);
+	shards_close_command(probe->command);
+	watch_stream_release(probe);
+	free(probe);
+	if (w->stop && w->id && !is_waiting(w))
+		schedule_renewal(w);
+	return w->stop;
 }
 
 /* --- Events --- */

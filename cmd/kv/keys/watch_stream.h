@@ -61,6 +61,10 @@ bool watch_stream_start(struct watch_stream *, uint64_t deadline_ns);
 __attribute__((warn_unused_result))
 bool watch_stream_next(struct watch_stream *, struct watch_event *, uint64_t deadline_ns);
 
+/* Sets `stop` to the cluster's next index.  Returns false if the nodes do not report that index within the timeout. */
+__attribute__((warn_unused_result))
+bool watch_stream_stop_at_present(struct watch_stream *);
+
 /* Ends the watch, so that the client can send other requests.  The next watch_stream_next resumes without a gap. */
 void watch_stream_suspend(struct watch_stream *);
 
