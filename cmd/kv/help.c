@@ -47,11 +47,13 @@ static const struct {
 	{ "import", .examples = "echo '[\"color\",\"red\"]' | kv import\nkv get color  # prints red" },
 	{ "txn", .examples = "kv txn '[\"missing\",\"owner\"]' '[\"w\",\"owner\",\"bob\"]' '[\"add\",\"claims\",1]'\n"
 	  "kv get owner  # prints bob" },
-	{ "watch", .examples = "kv put users/alice admin\nkv watch --initial users/ | head -n 1" },
+	{ "watch", .examples = "kv put users/alice admin\nkv watch --initial users/ | head -n 1",
+	  .note = "To reload a service once per burst of changes, use --debounce 1s --exec 'systemctl reload app'." },
 	{ "wait-for", .examples = "kv put migration done &\nkv wait-for migration done && echo deploy  # prints deploy" },
 	{ "apply", "netfault -n 3 --listen unix:echo -- raft-node --volatile --machine cat &\nkv -s unix:echo apply hello",
 	  "The example replicates cat, which echoes each command.  See faultline-machine(5)." },
-	{ "lock", .examples = "kv lock report -- echo working  # prints working" },
+	{ "lock", .examples = "kv lock report -- echo working  # prints working\n"
+	  "kv lock report --wait 0s --conflict-exit-code 75 -- true" },
 	{ "elect", .examples = "kv elect scheduler -- echo elected  # prints elected" },
 	{ "leader", "kv lock report -- kv leader report", "To see the leader of the cluster instead, run 'kv health'." },
 	{ "lease", .examples = "kv lease worker --ttl 1m\nkv put workers/1 ready --lease worker" },
@@ -72,9 +74,9 @@ static const struct {
 	{ "change", START_REGISTERS "kv -s unix:paxos change owner null alice  # prints alice",
 	  "Only paxos-node has registers." },
 	{ "net", "kv net partition n1 n2,n3 && kv net heal\n"
-	  "kv net crash \"$(kv health --json | jq -r .leader)\" for 5s  # the leader",
+	  "kv net crash leader for 5s",
 	  "NODES are names such as n1,n2, or '*' for all, or '?' for a random node.\n"
-	  "'kv health' prints the name of the leader.\nAppend 'for T' to end a fault after T.  See faultline-plan(5)." },
+	  "'leader' stands for the cluster's leader.\nAppend 'for T' to end a fault after T.  See faultline-plan(5)." },
 };
 
 static void print_fault_names(void)

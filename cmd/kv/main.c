@@ -25,6 +25,7 @@ enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,
 	OPT_FROM, OPT_BINARY, OPT_INDEX, OPT_PREFIX, OPT_ALL, OPT_LEASE, OPT_TTL, OPT_WAIT, OPT_EXEC, OPT_SINCE,
 	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID, OPT_MIN_HOLD, OPT_INITIAL, OPT_CHECK,
+	OPT_CONFLICT_EXIT_CODE, OPT_DEBOUNCE,
 };
 
 static const struct opt options[] = {
@@ -56,6 +57,8 @@ static const struct opt options[] = {
 	  "renewal (default: 10s)", OPT_TEXT, NULL, "Locks and leases" },
 	{ OPT_WAIT, "wait", "T", "lock, elect: wait at most T for the lock, which may be 0s (default: no limit)",
 	  OPT_TEXT, NULL, NULL },
+	{ OPT_CONFLICT_EXIT_CODE, "conflict-exit-code", "N", "lock, elect: exit with status N if the lock is still busy "
+	  "after --wait (default: 1)", OPT_TEXT, NULL, NULL },
 	{ OPT_MIN_HOLD, "min-hold", "T", "lock: keep the lock until T after it was taken, even if the command exits "
 	  "sooner (default: 0s)", OPT_TEXT, NULL, NULL },
 	{ OPT_JSON, "json", NULL, "print JSON", OPT_TEXT, NULL, "Output" },
@@ -64,6 +67,8 @@ static const struct opt options[] = {
 	{ OPT_INITIAL, "initial", NULL, "watch: print the current keys first, and then their changes", OPT_TEXT, NULL,
 	  NULL },
 	{ OPT_EXEC, "exec", "COMMAND", "watch: run COMMAND for each change", OPT_TEXT, NULL, NULL },
+	{ OPT_DEBOUNCE, "debounce", "T", "watch --exec: run COMMAND once for a burst of changes, after T without a "
+	  "change, or at the latest after 10 times T", OPT_TEXT, NULL, NULL },
 	{ OPT_SINCE, "since", "INDEX", "wait-for: wait for a change after this index", OPT_TEXT, NULL, NULL },
 	{ OPT_CHECK, "check", NULL, "backup: verify FILE without a cluster, and print its index and number of keys",
 	  OPT_TEXT, NULL, NULL },
@@ -95,17 +100,17 @@ static const struct verb {
 	    NULL }, command_import, 0, 1, NULL },
 	{ { "txn", "[OPERATIONS ...]", "run several operations as one atomic transaction", NULL,
 	    "transaction multi ttl expire persist", NULL }, command_txn, 0, SIZE_MAX, NULL },
-	{ { "watch", "[PREFIX]", "print changes as they happen", "initial from exec json",
+	{ { "watch", "[PREFIX]", "print changes as they happen", "initial from exec debounce json",
 	    "subscribe follow tail", NULL }, command_watch, 0, 1, NULL },
 	{ { "wait-for", "K [V]", "wait until a key exists, has the value V, or changes", "raw json-keys since", "await",
 	    NULL }, command_wait_for, 1, 2, "24h" },
 	{ { "apply", "COMMAND", "send a command to the nodes' --machine program", "raw json from", NULL, NULL },
 	  command_apply, 0, 1, "15s" },
 
-	{ { "lock", "NAME -- COMMAND", "run a command while holding a lock", "ttl wait min-hold", "mutex flock",
-	    "Locks and leases" }, command_lock, 2, SIZE_MAX, NULL },
-	{ { "elect", "NAME -- COMMAND", "run a daemon on one host at a time", "ttl wait", "campaign election", NULL },
-	  command_elect, 2, SIZE_MAX, NULL },
+	{ { "lock", "NAME -- COMMAND", "run a command while holding a lock", "ttl wait conflict-exit-code min-hold",
+	    "mutex flock", "Locks and leases" }, command_lock, 2, SIZE_MAX, NULL },
+	{ { "elect", "NAME -- COMMAND", "run a daemon on one host at a time", "ttl wait conflict-exit-code",
+	    "campaign election", NULL }, command_elect, 2, SIZE_MAX, NULL },
 	{ { "leader", "NAME", "print the holder of a lock, or the winner of an election", NULL, "holder", NULL },
 	  command_leader, 1, 1, NULL },
 	{ { "lease", "NAME [-- COMMAND]", "create a lease; keys bound to it are deleted when it ends", "ttl index",
@@ -166,7 +171,7 @@ static const struct opt_tool tool = {
 		.summary = "The client of a replicated key-value store, at -s ADDR or $FAULTLINE_SERVER.\n"
 			   "'kv help COMMAND' has examples.  To add nodes, see 'kv help join'.",
 		.examples = START_CLUSTER "\n" START_EXPORT "; kv put greeting hello; kv get greeting\n"
-			    "kv net crash \"$(kv health --json | jq -r .leader)\"  # crash the leader",
+			    "kv net crash leader",
 		.commands = "get put delete list watch lock health status join net",
 	},
 	.explain = help_explain,
@@ -292,8 +297,10 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_CHECK: s->command.check = true; break;
 	case OPT_INITIAL: s->command.initial = true; break;
 	case OPT_EXEC: s->command.exec = opt_last(o, s->command.exec); break;
+	case OPT_DEBOUNCE: s->command.debounce_ns = duration_option(o, MS_NS, UINT64_C(24) * 3600 * SECOND_NS); break;
 	case OPT_TTL: s->ttl = (struct opt_state){ .given = "--ttl", .argument = o->argument }; break;
 	case OPT_MIN_HOLD: s->command.min_hold_ns = duration_option(o, 0, UINT64_C(24) * 3600 * SECOND_NS); break;
+	case OPT_CONFLICT_EXIT_CODE: s->command.conflict_status = (enum exit_status)opt_number(o, 0, UINT8_MAX); break;
 	case OPT_WAIT: s->command.wait_ns = duration_option(o, 0, UINT64_C(365) * 24 * 3600 * SECOND_NS); break;
 	}
 	for (size_t i = 0; i < OPTIONS; i++)
@@ -313,7 +320,7 @@ static const struct verb *find_verb(const struct setup *s, const char *name)
 	return verb;
 }
 
-/* --in means --index and --c means --create, although --initial and --check start with these letters too. */
+/* --in means --index and --c means --create, although other options start with these letters too. */
 static void expand_abbreviations(int argc, char **argv)
 {
 	static char index[] = "--index", create[] = "--create";
@@ -398,7 +405,7 @@ static void offer(const struct opt_asked *asked)
 
 int main(int argc, char **argv)
 {
-	static struct setup s = { .command = { .wait_ns = UINT64_MAX } };
+	static struct setup s = { .command = { .wait_ns = UINT64_MAX, .conflict_status = EXIT_NO } };
 	const struct verb *verb;
 
 	hold_descriptors();

@@ -6,6 +6,7 @@
 #include "cmd/kv/lock/run.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -157,11 +158,11 @@ __attribute__((noreturn))
 static void exit_held(const struct command *c, const char *holder)
 {
 	if (c->min_hold_ns && !isatty(STDERR_FILENO))
-		finish(EXIT_NO);
-	die(EXIT_NO, "'%s' is held by '%s'", c->about, holder);
+		finish(c->conflict_status);
+	die(c->conflict_status, "'%s' is held by '%s'", c->about, holder);
 }
 
-/* --wait is over: leaves the queue and exits with status 1, unless the lock has just become ours. */
+/* --wait is over: leaves the queue and exits, unless the lock has just become ours. */
 static void give_up(struct holding *h)
 {
 	char holder[LEASE_NAME_BYTES_MAX + 1];
@@ -177,7 +178,7 @@ static void give_up(struct holding *h)
 	release(h);
 	if (held)
 		exit_held(h->c, holder);
-	die(EXIT_NO, "'%s' was held by another client", h->c->about);
+	die(h->c->conflict_status, "'%s' was held by another client", h->c->about);
 }
 
 /* Reports a request without a reply within -t.  That is fatal, except in the queue or in an election within --wait. */
@@ -333,6 +334,15 @@ static void tell_failure(const char *program, int status)
 		warn("'%s' exited with status %d", program, WEXITSTATUS(status));
 }
 
+/* A closed standard error must not replace the command's exit status with SIGPIPE. */
+static void report_leftovers(const char *program)
+{
+	void (*previous)(int) = signal(SIGPIPE, SIG_IGN);
+
+	warn("killed the processes that '%s' left running", program);
+	signal(SIGPIPE, previous);
+}
+
 /* Runs the command while the lease is held.  False: the lease was lost, and the command is dead. */
 static bool run(struct holding *h, char **argv, int *status)
 {
@@ -363,6 +373,8 @@ static bool run(struct holding *h, char **argv, int *status)
 		tell_failure(*argv, run.status);
 	kept = !run.cut && release_after_command(h);
 	run_dismiss(&run, kept);
+	if (run.killed_leftovers && !run.cut)
+		report_leftovers(*argv);
 	if (kept)
 		return true;
 	tell_loss(h, &run);
