@@ -81,6 +81,7 @@ static void offer_keys(struct command *c, const char *begun)
 	struct request r = { .type = "list" };
 
 	request_flag(&r, "stale", true);
+	request_flag(&r, "sizes", true);
 	wire_put_string(request_field(&r, "prefix"), begun, strlen(begun));
 	(void)offer_from_reply(c, "*", &r, items, offer_word);
 	buf_release(&r.members);

@@ -25,7 +25,7 @@ enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,
 	OPT_FROM, OPT_BINARY, OPT_INDEX, OPT_PREFIX, OPT_ALL, OPT_LEASE, OPT_TTL, OPT_WAIT, OPT_EXEC, OPT_SINCE,
 	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID, OPT_MIN_HOLD, OPT_INITIAL, OPT_CHECK,
-	OPT_CONFLICT_EXIT_CODE, OPT_DEBOUNCE,
+	OPT_CONFLICT_EXIT_CODE, OPT_DEBOUNCE, OPT_KEYS,
 };
 
 static const struct opt options[] = {
@@ -62,6 +62,7 @@ static const struct opt options[] = {
 	{ OPT_MIN_HOLD, "min-hold", "T", "lock: keep the lock until T after it was taken, even if the command exits "
 	  "sooner (default: 0s)", OPT_TEXT, NULL, NULL },
 	{ OPT_JSON, "json", NULL, "print JSON", OPT_TEXT, NULL, "Output" },
+	{ OPT_KEYS, "keys", NULL, "list: print only the keys; with --json, also the size of each value", OPT_TEXT, NULL, NULL },
 	{ OPT_INDEX, "index", NULL, "get: also print the index of the key's last change; lease: print the lease id",
 	  OPT_TEXT, NULL, NULL },
 	{ OPT_INITIAL, "initial", NULL, "watch: print the current keys first, and then their changes", OPT_TEXT, NULL,
@@ -94,7 +95,7 @@ static const struct verb {
 	    NULL }, command_cas, 3, 3, NULL },
 	{ { "delete", "K ...", "delete keys", "json-keys prefix all", "del rm remove unset unlink", NULL },
 	  command_delete, 0, SIZE_MAX, NULL },
-	{ { "list", "[PREFIX]", "print the keys that start with PREFIX, and their values", "json stale sessions",
+	{ { "list", "[PREFIX]", "print the keys that start with PREFIX, and their values", "json keys stale sessions",
 	    "ls keys scan range", NULL }, command_list, 0, 1, NULL },
 	{ { "import", "[FILE]", "store [KEY,VALUE] lines, as printed by list --json", "operations if json-keys", "load",
 	    NULL }, command_import, 0, 1, NULL },
@@ -118,6 +119,8 @@ static const struct verb {
 	{ { "keep", "NAME", "renew a lease", "lease-id", "keep-alive keepalive renew", NULL },
 	  command_keep, 1, 1, NULL },
 	{ { "release", "NAME", "revoke a lease", "lease-id", "revoke unlock", NULL }, command_release, 1, 1, NULL },
+	{ { "leases", "[PREFIX]", "print the leases and locks whose names start with PREFIX", "json", "locks timetolive", NULL },
+	  command_leases, 0, 1, NULL },
 
 	{ { "health", "", "check that the cluster serves reads and writes, and that its replicas agree", "json",
 	    "ping healthcheck", "Cluster" }, command_health, 0, 0, NULL },
@@ -294,6 +297,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_SESSIONS: s->command.sessions = true; break;
 	case OPT_OPERATIONS: s->command.operations = true; break;
 	case OPT_IF: s->command.condition = opt_last(o, s->command.condition); break;
+	case OPT_KEYS: s->command.keys = true; break;
 	case OPT_CHECK: s->command.check = true; break;
 	case OPT_INITIAL: s->command.initial = true; break;
 	case OPT_EXEC: s->command.exec = opt_last(o, s->command.exec); break;

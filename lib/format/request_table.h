@@ -30,12 +30,15 @@ enum { KV_VERSION = 6 };
 	STORE(cas,          1, WRITES,  CLIENT,       SHORT, PROBED_KEY("key"), PLAIN("from"), PLAIN("to"), \
 							     PLAIN("create_if_not_exists"), PLAIN("ttl")) \
 	STORE(delete,       1, REMOVES, CLIENT,       SHORT, KEY("key")) \
-	STORE(list,         1, READS,   CLIENT,       LONG,  PREFIX("prefix"), PLAIN("after"), PLAIN("limit"), PLAIN("outline")) \
+	STORE(list,         1, READS,   CLIENT,       LONG,  PREFIX("prefix"), PLAIN("after"), PLAIN("limit"), PLAIN("outline"), \
+							     PLAIN("sizes")) \
 	STORE(lease,        2, WRITES,  WRITER,       SHORT, LEASE("lease"), KEY("lock"), PLAIN("ttl"), PLAIN("new"), \
 							     PLAIN("lease_id")) \
 	STORE(keep,         2, NOTHING, WRITER,       SHORT, LEASE("lease"), LEASES("leases"), PLAIN("lease_id"), \
 							     PLAIN("lease_ids")) \
 	STORE(release,      2, REMOVES, WRITER,       SHORT, LEASE("lease"), PLAIN("lease_id")) \
+	STORE(leases,       2, READS,   CLIENT,       LONG,  LEASE("scope"), PLAIN("prefix"), PLAIN("after"), PLAIN("limit")) \
+	STORE(locks,        2, READS,   CLIENT,       LONG,  PREFIX("prefix"), PLAIN("after"), PLAIN("limit")) \
 	STORE(sessions,     2, READS,   UNRESTRICTED, LONG,  NO_FIELDS) \
 	STORE(expire,       2, REMOVES, LEADER,       SHORT, NO_FIELDS) \
 	STORE(tick,         4, REMOVES, LEADER,       SHORT, NO_FIELDS) \

@@ -24,7 +24,7 @@ struct command {
 	uint64_t timeout_ns;
 	bool patient;                   /* nobody gave a time: see command_give_time */
 	char own_timeout[DURATION_BYTES];
-	bool raw, json, json_keys, stale, create, watch, binary, index, all, sessions, operations, initial, check;
+	bool raw, json, json_keys, stale, create, watch, binary, index, all, sessions, operations, initial, check, keys;
 	const char *from;               /* of put: a file; of watch: an index; or NULL */
 	const char *prefix, *lease, *exec, *since, *condition;  /* or NULL */
 	const char *lease_id;           /* or NULL */
@@ -43,7 +43,7 @@ typedef void command_run(struct command *);
 command_run command_get, command_put, command_cas, command_delete, command_list, command_txn, command_apply;
 command_run command_add, command_import, command_watch, command_wait_for, command_status, command_wait;
 command_run command_health, command_scrub;
-command_run command_lock, command_elect, command_leader, command_lease, command_keep, command_release;
+command_run command_lock, command_elect, command_leader, command_lease, command_keep, command_release, command_leases;
 command_run command_join, command_leave, command_transfer, command_snapshot, command_backup, command_backup_check;
 command_run command_net;
 command_run command_propose, command_change;

@@ -16,7 +16,7 @@ struct page {
 	const struct wire_line *answer;
 	struct wire_walk items;
 	struct wire_text last;          /* key */
-	bool more;
+	bool more, has_sizes;
 };
 
 static void ask_page(const struct command *c, struct pipeline *p, const char *prefix, struct wire_text after, bool deletes)
@@ -30,6 +30,7 @@ static void ask_page(const struct command *c, struct pipeline *p, const char *pr
 	if (c->sessions)
 		request_number(&r, "limit", 10000);
 	request_flag(&r, "stale", c->stale);
+	request_flag(&r, "sizes", c->keys);
 	request_flag(&r, "deletes", deletes);
 	pipeline_send(p, r);
 }
@@ -49,6 +50,7 @@ static struct page take_page(const struct command *c, const struct wire_line *re
 	struct wire_value more = data_member(c, answer, "more"), item, pair[2], last = { .kind = WIRE_ABSENT };
 	struct page page = { .answer = answer, .items = data_array(c, answer, "items"), .more = wire_true(&more) };
 
+	page.has_sizes = data_has_sizes(answer);
 	for (struct wire_walk walk = page.items; wire_walk_next(&walk, &item);)
 		last = item;
 	if (last.kind) {
@@ -60,9 +62,26 @@ static struct page take_page(const struct command *c, const struct wire_line *re
 	return page;
 }
 
-static void put_line(const struct command *c, struct buf *out, struct wire_text item, const struct wire_value pair[2])
+/* An older node sends the value instead of its size. */
+static void put_key_and_size(struct buf *out, const struct wire_value pair[2], bool has_size)
 {
-	if (c->json || c->sessions) {
+	buf_puts(out, "{\"key\":");
+	value_write(out, &pair[0], true, true);
+	buf_puts(out, ",\"size\":");
+	if (has_size)
+		value_write(out, &pair[1], true, true);
+	else
+		buf_u64(out, pair[1].json.len);
+	buf_putc(out, '}');
+}
+
+static void put_line(const struct command *c, struct buf *out, struct wire_text item, const struct wire_value pair[2], bool has_size)
+{
+	if (c->keys && c->json) {
+		put_key_and_size(out, pair, has_size);
+	} else if (c->keys) {
+		value_write(out, &pair[0], false, true);
+	} else if (c->json || c->sessions) {
 		value_write(out, &(struct wire_value){ .kind = WIRE_OTHER, .json = item }, true, true);
 	} else {
 		value_write(out, &pair[0], false, true);
@@ -86,9 +105,9 @@ static void print_page(const struct command *c, struct page *page)
 	struct buf out = { 0 };
 
 	while (wire_walk_next(&page->items, &item)) {
-		if (!c->json && !c->sessions)
+		if (c->keys || (!c->json && !c->sessions))
 			take_item(c, page, item, pair);
-		put_line(c, &out, item.json, pair);
+		put_line(c, &out, item.json, pair, page->has_sizes);
 	}
 	visible_print(stdout, out.at, out.len);
 	buf_release(&out);
@@ -132,14 +151,14 @@ static void flush_block(struct block *b)
 	b->text.len = 0;
 }
 
-static void add_to_block(void *block, struct wire_text item, const struct wire_value pair[2])
+static void add_to_block(void *block, struct wire_text item, const struct wire_value pair[2], bool has_size)
 {
 	struct block *b = block;
 
 	if (b->deleter)
 		put_deletion(&b->text, b->text.len ? ',' : '[', pair[0].json);
 	else
-		put_line(b->command, &b->text, item, pair);
+		put_line(b->command, &b->text, item, pair, has_size);
 	if (b->text.len >= BLOCK_BYTES)
 		flush_block(b);
 }
@@ -189,6 +208,8 @@ void command_list(struct command *c)
 {
 	if (c->sessions && c->operands)
 		die_usage("list --sessions takes no PREFIX: sessions do not belong to keys");
+	if (c->sessions && c->keys)
+		die_usage("--sessions and --keys are mutually exclusive");
 	each_page(c, c->operands ? c->operand[0] : "", false);
 }
 

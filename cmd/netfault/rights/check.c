@@ -95,7 +95,7 @@ static bool require_row(struct check *c, const struct request_row *row)
 		return false;
 	if (row->sender == SENDER_ALL_KEYS && !require_all_keys(c))
 		return false;
-	return require_prefix(c, row, row->type.p);
+	return require_prefix(c, row, row->is_of_store ? "list" : row->type.p);
 }
 
 /* Sets the right that the request's keys need.  For four requests, the demands also depend on their fields. */

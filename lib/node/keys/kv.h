@@ -88,6 +88,7 @@ struct kv_class {
 		KV_UNKNOWN,     /* none of the machine's types */
 	} kind;
 	uint8_t version;        /* of the store, that a KV_WRITE or KV_KEEP needs: see kv_version */
+	bool at_leader;         /* only the leader can answer this KV_READ */
 };
 
 /*
@@ -190,6 +191,8 @@ void kv_read(const struct kv *, const char *body, size_t len, struct buf *answer
 
 /* This node leads from now on: each lease has its full time anew. */
 void kv_leases_begin(struct kv *, uint64_t now_ns);
+/* This node has stopped leading, so its timers are out of date. */
+void kv_leases_end(struct kv *);
 /* Answers a KV_KEEP from the state as it is; a lease that is there has its full time anew. */
 void kv_keep(struct kv *, const char *body, size_t len, uint64_t now_ns, struct buf *answer);
 /*

@@ -61,6 +61,7 @@ struct leases {
 	uint64_t waiting_bytes;                 /* of the lock's name, summed over the waiting leases */
 	uint64_t since;                         /* the index of the last takeover entry, or 0 */
 	/* Not replicated: see lease_time.c. */
+	bool is_timing;                         /* between kv_leases_begin and kv_leases_end */
 	uint64_t soonest_ns;                    /* the earliest expiry among the leases that the search has passed */
 	uint64_t begun_ns, begun_since;         /* kv_leases_begin: when it was called, and `since` at that time */
 	uint64_t report_ns;                     /* when the next `elapsed` entry is due */
@@ -109,6 +110,12 @@ void expire_apply(struct kv *, uint64_t index, const struct request *, struct bu
 
 /* Whether a txn may run: it has no `lease_id`, or its `lease` has that id.  Otherwise the error is in `answer`. */
 bool lease_guard(const struct kv *, const struct request *, struct buf *answer);
+
+/* lease_time.c, which defines a hold.  The second is true if the holder has queued this hold. */
+bool lease_is_hold(const struct lease *);
+bool lease_is_hold_of(const struct lease *hold, const struct lease *holder);
+/* At the time of kv_set_time.  Without a running timer, this is the time that the next leader will give the lease. */
+uint64_t lease_remaining_ms(const struct kv *, const struct lease *);
 
 /* lease_idle.c.  leases_idle_apply returns false if the `expire` command is a takeover. */
 void lease_set_idle(struct leases *, struct lease *, bool idle);

@@ -16,12 +16,31 @@
 enum { MS = 1000 * 1000, AGAIN_NS = 1000 * MS, REPORT_NS = 100 * MS };
 static const uint64_t REPORT_MAX_NS = 10000 * (uint64_t)MS;
 
-static bool is_hold(const struct lease *lease)
-{
-	static const char suffix[] = ".hold";
-	size_t len = strlen(suffix);
+static const char HOLD_SUFFIX[] = ".hold";
 
-	return lease->name_len >= len && !memcmp(lease->name + lease->name_len - len, suffix, len);
+bool lease_is_hold(const struct lease *lease)
+{
+	size_t len = strlen(HOLD_SUFFIX);
+
+	return lease->name_len >= len && !memcmp(lease->name + lease->name_len - len, HOLD_SUFFIX, len);
+}
+
+/* Under rights, a hash replaces the start of a long name.  So only the ends are compared, which kv chooses at random. */
+bool lease_is_hold_of(const struct lease *hold, const struct lease *holder)
+{
+	enum { COMPARED_BYTES = 16 };
+	size_t stem_len = hold->name_len - strlen(HOLD_SUFFIX), len = earlier(COMPARED_BYTES, holder->name_len);
+
+	return stem_len >= len && !memcmp(hold->name + stem_len - len, holder->name + holder->name_len - len, len);
+}
+
+uint64_t lease_remaining_ms(const struct kv *kv, const struct lease *lease)
+{
+	uint64_t now_ns = kv->expiry.now_us * 1000;
+
+	if (!kv->leases.is_timing || !lease->due_ns)
+		return lease->ttl_ms - lease->idle_ms;
+	return lease->over ? 0 : (later(lease->due_ns, now_ns) - now_ns) / MS;
 }
 
 /* Starts the timer with the TTL, less the idle time that leaders have counted. */
@@ -30,7 +49,7 @@ static void give_time(struct leases *leases, struct lease *lease, uint64_t now_n
 	lease->due_ns = now_ns + (uint64_t)(lease->ttl_ms - lease->idle_ms) * MS;
 	lease->over = false;
 	leases->soonest_ns = earlier(leases->soonest_ns, lease->due_ns);
-	if (!lease->idle && is_hold(lease)) {
+	if (!lease->idle && lease_is_hold(lease)) {
 		leases->uncounted = true;
 		/* A takeover discards the time since the last report. */
 		leases->report_ns = earlier(leases->report_ns, leases->takeover_ns);
@@ -47,6 +66,7 @@ void kv_leases_begin(struct kv *kv, uint64_t now_ns)
 {
 	struct leases *leases = &kv->leases;
 
+	leases->is_timing = true;
 	leases->search = NULL;
 	leases->soonest_ns = UINT64_MAX;
 	leases->begun_ns = now_ns;
@@ -54,6 +74,11 @@ void kv_leases_begin(struct kv *kv, uint64_t now_ns)
 	leases->report_ns = now_ns + MS;
 	for (struct lease *lease = leases->oldest; lease; lease = lease->newer)
 		give_time(leases, lease, now_ns);
+}
+
+void kv_leases_end(struct kv *kv)
+{
+	kv->leases.is_timing = false;
 }
 
 /* --- Keep --- */

@@ -39,26 +39,29 @@ static void seek(struct tree_walk *walk, const struct kv *kv, const struct reque
 }
 
 /* A logged request ignores the field, as older nodes do. */
-static bool wants_outlines(const struct request *q)
+static bool has_flag(const struct request *q, const struct wire_names *name)
 {
-	struct wire_value outline;
+	struct wire_value flag;
 
-	wire_body(WIRE_NAMES("outline"), q->body, &outline);
-	return !q->seq && wire_true(&outline);
+	wire_body(name, q->body, &flag);
+	return !q->seq && wire_true(&flag);
 }
 
 static void list_answer(const struct kv *kv, const struct request *q, struct buf *answer)
 {
 	size_t start = answer->len, listed = 0, scanned = 0;
-	bool outlines = wants_outlines(q);
+	bool sizes = has_flag(q, WIRE_NAMES("sizes")), outlines = !sizes && has_flag(q, WIRE_NAMES("outline"));
 	const struct record *r;
 	struct tree_walk walk;
 
-	answer_constant(answer, "\"type\":\"list_ok\",\"items\":[");
+	answer_constant(answer, "\"type\":\"list_ok\",");
+	if (sizes)
+		answer_constant(answer, "\"sizes\":true,");
+	answer_constant(answer, "\"items\":[");
 	seek(&walk, kv, q);
 	while ((r = tree_next(&walk)) && wire_text_starts(record_key(r), q->prefix)) {
 		struct wire_text value = outlines ? redis_value_outline(record_value(r)) : record_value(r);
-		size_t bytes = answer->len - start + scanned + r->key_len + value.len + 32;
+		size_t bytes = answer->len - start + scanned + r->key_len + (sizes ? 0 : value.len) + 32;
 
 		if (listed == q->limit || (listed && bytes > KV_LIST_BYTES_MAX)) {
 			answer_constant(answer, "],\"more\":true");
@@ -71,7 +74,10 @@ static void list_answer(const struct kv *kv, const struct request *q, struct buf
 		buf_putc(answer, '[');
 		answer_text(answer, record_key(r));
 		buf_putc(answer, ',');
-		answer_text(answer, value);
+		if (sizes)
+			buf_u64(answer, r->value_len);
+		else
+			answer_text(answer, value);
 		buf_putc(answer, ']');
 	}
 	answer_constant(answer, "],\"more\":false");

@@ -65,6 +65,8 @@ struct request_handler {
 	void (*read)(const struct kv *, const struct request *, struct buf *answer);
 	/* Optional.  Returns false if this request cannot enlarge the state, although its row WRITES. */
 	bool (*grows)(const struct kv *, const struct request *);
+	/* `read` needs the timers of the leases, so a follower forwards the request. */
+	bool reads_at_leader;
 };
 
 #define REQUEST_DECLARE_HANDLER(type, ...) extern const struct request_handler type##_handler;

@@ -44,7 +44,15 @@ static bool read_follows_write(const struct requests *r, const struct origin *fr
 	return r->view->leads && (unrouted_has_write_of(r, from) || upgrade_wait_has_write_of(r, from));
 }
 
-static void dispatch_read(struct requests *r, const struct origin *from, struct wire_text body)
+static void pass_to_leader(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	if (from->forward || (consensus_can_forward(r->consensus) && !unrouted_is_paused(r)))
+		forward_request(r, from, body);
+	else if (!wait_refuse_if_outside(r, from))
+		unrouted_push(r, from, body);
+}
+
+static void dispatch_read(struct requests *r, const struct origin *from, struct wire_text body, bool at_leader)
 {
 	/* The reply to a stale read would be dropped while the output is backed up.  With a leader, the read can wait. */
 	if (!(outbox_is_backed_up(r->outbox) && *r->view->leader) && read_stale(r, from, body))
@@ -52,6 +60,8 @@ static void dispatch_read(struct requests *r, const struct origin *from, struct 
 	/* A follower that cannot store entries would never reach the index of the read. */
 	if (space_is_stalled(r->space) && consensus_can_forward(r->consensus) && !from->forward)
 		forward_request(r, from, body);
+	else if (at_leader && !r->view->leads)
+		pass_to_leader(r, from, body);
 	else if (read_follows_write(r, from))
 		unrouted_push(r, from, body);
 	else
@@ -218,7 +228,7 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 	else if (wait_refuse_if_full(r, from, body) || refuse_if_too_large(r, from, body))
 		return;
 	else if (class.kind == KV_READ)
-		dispatch_read(r, from, body);
+		dispatch_read(r, from, body, class.at_leader);
 	else if (class.kind == KV_KEEP)
 		dispatch_keep(r, from, body);
 	else if (admit_write(r, from, class.version, body))

@@ -215,6 +215,8 @@ static void turn(struct requests *r)
 	uint64_t now_ns = r->env->now_ns;
 
 	if (!r->view->leads) {
+		if (r->view->led_epoch && apply_keys(r->apply))
+			kv_leases_end(apply_keys(r->apply));
 		unrouted_requeue(r, &l->keeps);
 		cancel_round(l);
 		return;
