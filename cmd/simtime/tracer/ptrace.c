@@ -6,6 +6,7 @@
 #include "lib/base/os/spawn.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -65,6 +66,12 @@ static void count_tick(int signal)
 	tracer.ticks++;
 }
 
+/* A tick would interrupt the system calls of other exit handlers, such as that of LeakSanitizer. */
+static void stop_ticks(void)
+{
+	setitimer(ITIMER_REAL, &(struct itimerval){ 0 }, NULL);
+}
+
 void tracer_start_ticks(void)
 {
 	const struct sigaction tick = { .sa_handler = count_tick };
@@ -72,6 +79,7 @@ void tracer_start_ticks(void)
 
 	sigaction(SIGALRM, &tick, NULL);
 	setitimer(ITIMER_REAL, &every, NULL);
+	atexit(stop_ticks);
 }
 
 /* --- Resuming and stopping --- */
