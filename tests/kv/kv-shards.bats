@@ -132,22 +132,22 @@ kv: input: no line from 51 on is stored: only keys that are strings or whole num
 	kv list --json | cmp - <(pairs 50)
 }
 
-@test "import names an unroutable key at any position of a batch, among pairs or operations" {
+@test "import names an unroutable key at any position of a batch, and stores nothing of that batch" {
 	local line
 	start_groups
 	for line in 1 2 1000 1001 1002; do
 		seq -f "[\"{$line}%04.0f\",1]" 1500 | sed "${line}s/.*/[1.5,1]/" >input
 		run -1 kv import input
-		assert_line --regexp "^kv: input: no line from $line on is stored: .*kv --to GROUP\$"
-		kv list --json "{$line}" | cmp - <(head -n $((line - 1)) input)
+		assert_line "kv: input:$line: this line cannot be routed: correct it, or run 'kv --to GROUP import'"
+		kv list --json "{$line}" | cmp - <(head -n $(((line - 1) / 1000 * 1000)) input)
 	done
 	printf '%s\n' '["add","n",1]' '' '["d",null]' '["add","n",1]' >input
 	run -1 kv import --operations input
-	assert_line --regexp '^kv: input: no line from 3 on is stored: .*kv --to GROUP$'
-	assert_equal "$(kv get n)" 1
+	assert_line --partial 'input:3: this line cannot be routed'
+	run -1 kv get n
 }
 
-@test "import names the unroutable line of a batch that cannot be split, and stores nothing of that batch" {
+@test "import names the unroutable line of a batch with conditions" {
 	local operation remedy="correct it, or run 'kv --to GROUP import'"
 	start_groups
 	for operation in '["w",1.5,1]' '["unchanged","{t}a",1]' '["absent","{t}a",1]'; do

@@ -5,8 +5,7 @@
  * Entries are applied in order, so a repeated key gets its last value.  If the import ends early, all lines up to the
  * one named in the error message are stored.  A condition is repeated in each entry.
  *
- * Once a shard router has refused a txn for its several owners or an unroutable key, that txn and all later ones go
- * through split.h.
+ * Once a shard router has refused a txn for its several owners, that txn and all later ones go through split.h.
  */
 #include "lib/base/line.h"
 #include "cmd/kv/keys/data.h"
@@ -100,14 +99,6 @@ static bool is_unroutable(const struct wire_line *reply)
 	return client_is_error(reply, WIRE_ABORT) && wire_reason_of(reply) == REASON_UNROUTABLE;
 }
 
-/* True if the router has refused a txn that split.h takes over.  A split also stores the lines before an unroutable key. */
-static bool must_split(const struct import *im, const struct wire_line *reply)
-{
-	if (!im->sent_txn.len || im->command->condition)
-		return false;
-	return split_is_needed(reply) || (is_unroutable(reply) && split_find_dependent(sent_operations(im)) == SIZE_MAX);
-}
-
 /* Names the line for which the router has refused the last request. */
 static void report_unroutable(struct import *im)
 {
@@ -140,7 +131,7 @@ static void hear_one(struct import *im)
 
 	if (!answer)
 		give_up(im, NULL);
-	if (must_split(im, answer)) {
+	if (split_is_needed(answer) && !im->direct && !im->command->condition) {
 		im->splits = true;
 		return;
 	}
