@@ -73,6 +73,20 @@ load ../node/timing.bash
 	assert_equal "$(jq .value seen)" "$(seq 30)"
 }
 
+@test "a silent follower does not delay the runs" {
+	with_cluster <<-'END'
+		kv transfer n1
+		kv net pause n3
+		kv watch --debounce 20ms --exec 'echo $FAULTLINE_VALUE >last' &
+		sleep 10
+		for i in $(seq 10); do
+			kv --to n1 put k "$i"
+			sleep 0.25
+			[ "$(<last)" = "$i" ] || fail "change $i is late"
+		done
+	END
+}
+
 @test "a failed command is reported and not repeated, and SIGTERM drops the waiting changes" {
 	with_cluster <<-'END'
 		kv watch --debounce 1s --exec 'echo $FAULTLINE_VALUE >>runs; exit 3' 2>errors &

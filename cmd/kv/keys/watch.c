@@ -145,7 +145,7 @@ static void collect_backlog(struct watch_stream *w)
 
 	if (!watch_stream_stop_at_present(w))
 		return;
-	while (watch_stream_next(w, &event, monotonic_ns() + w->command->timeout_ns))
+	while (burst.lines.len < BURST_BYTES_MAX && watch_stream_next(w, &event, monotonic_ns() + w->command->timeout_ns))
 		add_to_burst(&event);
 	w->stop = 0;
 }

@@ -336,6 +336,7 @@ void watch_stream_suspend(struct watch_stream *w)
 /* A second connection leaves the watch in place.  A suspended watch would need changes that the nodes may have discarded. */
 bool watch_stream_stop_at_present(struct watch_stream *w)
 {
+	uint64_t deadline_ns = monotonic_ns() + w->command->timeout_ns;
 	struct watch_stream *probe;
 
 	if (!w->command->addresses || w->old)
@@ -343,7 +344,10 @@ bool watch_stream_stop_at_present(struct watch_stream *w)
 	probe = must_malloc(sizeof(*probe));
 	watch_stream_init(probe, shards_open_command(w->command, w->command->to), 0);
 	buf_add(&probe->filter.members, w->filter.members.at, w->filter.members.len);
-	w->stop = watch_stream_start(probe, monotonic_ns() + w->command->timeout_ns) ? probe->index : 0;
+	/* Another node may be silent. */
+	if (w->id)
+		start_at(probe, w->node, deadline_ns);
+	w->stop = watch_stream_start(probe, deadline_ns) ? probe->index : 0;
 	watch_stream_suspend(probe);
 	shards_close_command(probe->command);
 	watch_stream_release(probe);
