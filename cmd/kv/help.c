@@ -11,6 +11,7 @@
 const struct opt_guess help_guesses[] = {
 	{ "--port -p --host -H --address --addr --connect --endpoint --endpoints --url --socket --peers --cluster --http-addr",
 	  "use --server tcp:HOST:PORT or --server unix:PATH" },
+	{ "--nonblock --nb -E", "use --wait 0s not to wait for a lock, and --conflict-exit-code N to set the status" },
 	{ "--node --target", "send the request to one node with --to NODE" },
 	{ "--expire --expires", "let a key expire with --ttl T, as in: kv put session alice --ttl 30s" },
 	{ "--keys-only", "'kv list --keys PREFIX' prints the keys without their values" },

@@ -184,7 +184,8 @@ print(subprocess.call(sys.argv[1:], stderr=writer))' kv --ttl 1m lock unread -- 
 	echo >go
 	assert_exit 4
 	all_dead
-	assert_equal "$(cat errors)" "kv: 'unnoticed' is lost: another client has released its lease"
+	assert_equal "$(cat errors)" "kv: killed the processes that 'sh' left running
+kv: 'unnoticed' is lost: another client has released its lease"
 }
 
 @test "elect: the descendants of a deposed command are dead before it runs again" {

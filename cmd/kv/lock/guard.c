@@ -311,5 +311,8 @@ void guard_main(void *setup)
 	for (struct guard_order order; recv(STDIN_FILENO, &order, sizeof(order), 0) > 0;)
 		if (order.spare)
 			return;
+	g.killed_leftovers = has_running_descendant(0, true);
 	guard_kill_descendants();
+	if (g.killed_leftovers)
+		_exit(GUARD_KILLED_DAEMONS);
 }

@@ -31,6 +31,9 @@ struct guard_report {
 	bool killed_leftovers;          /* as in struct run */
 };
 
+/* The exit status of a guard that has killed daemons after its last report, because the lock was lost. */
+enum { GUARD_KILLED_DAEMONS = 1 };
+
 /* The function of the new process, for struct spawn.  All signals must be blocked. */
 void guard_main(void *setup);
 /* Kills and reaps all descendants of the caller, a child subreaper.  It waits for those that it may not kill. */

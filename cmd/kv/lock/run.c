@@ -243,7 +243,7 @@ void run_dismiss(struct run *r, bool spare)
 	close(to_guard);
 	to_guard = -1;
 	if (r->guard)
-		spawn_wait(r->guard);
+		r->killed_leftovers |= WEXITSTATUS(spawn_wait(r->guard)) == GUARD_KILLED_DAEMONS;
 	if (r->unguarded && r->pid)
 		kill(-r->pid, SIGKILL);
 	if (r->unguarded && r->alone)
