@@ -43,21 +43,25 @@ export NODE=${NODE:-raft-node}
 	assert_regex "$(<errors)" '^kv: cannot isolate: no leader within 2s'
 }
 
-@test "restart and resume take the only node that is crashed or paused" {
+@test "restart and resume take the only node that is crashed or paused, and otherwise the leader" {
 	with_cluster -n 3 -- "$NODE" --data '{id}' <<-'END'
 		kv net crash leader
 		kv net pause leader
 		kv net restart leader
 		kv net resume leader
 		kv net faults >faults
-		kv net restart leader 2>errors || echo $? >statuses
+		kv transfer n2
+		sleep 60
+		before=$(kv --to n2 status | jq .counters.lines)
+		kv net restart leader
+		kv wait caught-up
+		kv --to n2 status | jq -e ".counters.lines < $before"
 		kv net kill n1,n3
 		kv net restart leader 2>>errors || echo $? >>statuses
 	END
 	assert_equal "$(<faults)" ''
-	assert_equal "$(xargs <statuses)" '1 2'
-	assert_equal "$(<errors)" "kv: cannot restart 'leader': no node is crashed
-kv: cannot restart 'leader': several nodes are crashed; name one of n1,n3"
+	assert_equal "$(<statuses)" 2
+	assert_equal "$(<errors)" "kv: cannot restart 'leader': several nodes are crashed; name one of n1,n3"
 }
 
 @test "a node that is named leader takes precedence over the leader" {

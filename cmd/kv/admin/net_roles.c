@@ -248,8 +248,8 @@ static void await_leader(struct command *c, char name[static WIRE_NAME_BYTES_MAX
 	}
 }
 
-/* A crashed or paused node no longer leads.  So restart and resume take the only node that has such a fault. */
-static void find_stopped(struct command *c, enum fault_kind kind, char name[static WIRE_NAME_BYTES_MAX + 1])
+/* A crashed or paused node no longer leads.  So restart and resume take the only node with such a fault, if there is one. */
+static bool find_stopped(struct command *c, enum fault_kind kind, char name[static WIRE_NAME_BYTES_MAX + 1])
 {
 	const char *state = kind == FAULT_ORDER_CRASH ? "crashed" : "paused";
 	struct wire_walk faults = data_array(c, command_call(c, &(struct request){ .type = "faults" }), "faults");
@@ -264,12 +264,13 @@ static void find_stopped(struct command *c, enum fault_kind kind, char name[stat
 		fault_order_release(&o);
 	}
 	if (!names.len)
-		die(EXIT_NO, "cannot %s '" NET_LEADER "': no node is %s", c->operand[0], state);
+		return false;
 	if (memchr(names.at, ',', names.len))
 		die(EXIT_USAGE, "cannot %s '" NET_LEADER "': several nodes are %s; name one of %.*s", c->operand[0], state,
 		    (int)names.len, names.at);
 	snprintf(name, WIRE_NAME_BYTES_MAX + 1, "%.*s", (int)names.len, names.at);
 	buf_release(&names);
+	return true;
 }
 
 static bool needs_leader(struct command *c, const char *nodes)
@@ -290,14 +291,15 @@ static bool needs_leader(struct command *c, const char *nodes)
 bool net_name_leader(struct command *c, struct fault_order *o, char leader[static WIRE_NAME_BYTES_MAX + 1])
 {
 	struct buf nodes = { 0 };
+	bool is_found = false;
 
 	if (!needs_leader(c, o->nodes))
 		return false;
 	if (o->kind == FAULT_ORDER_RESTART)
-		find_stopped(c, FAULT_ORDER_CRASH, leader);
+		is_found = find_stopped(c, FAULT_ORDER_CRASH, leader);
 	else if (o->kind == FAULT_ORDER_RESUME)
-		find_stopped(c, FAULT_ORDER_PAUSE, leader);
-	else
+		is_found = find_stopped(c, FAULT_ORDER_PAUSE, leader);
+	if (!is_found)
 		await_leader(c, leader);
 	for (const char *p = o->nodes; *p; p += word_at(p).len) {
 		if (wire_text_is(word_at(p), NET_LEADER))
