@@ -125,10 +125,20 @@ send() {
 	assert_output --regexp $'^@[0-9a-f]{24}~[^\n]*$'
 	run -0 kv -s unix:long lock long/other --min-hold 1h -- kv leases long/other
 	refute_output --partial .hold
-	assert_equal "$(send '"type":"leases","scope":"@billing/x"' shop | jq -c '[.items[].name]')" '["@shop/shop/worker"]'
+	assert_equal "$(send '"type":"leases","scope":"@billing/x"' shop | jq -c .items)" '[]'
 	assert_equal "$(kv leases | wc -l)" 8
 	kv -s unix:shop put shop/a 1
 	assert_equal "$(kv -s unix:shop list --keys --json shop/a)" '{"key":"shop/a","size":1}'
+}
+
+@test "a client behind two netfaults with rights sees only its own leases" {
+	echo 'allow front write *' >group-rules
+	printf 'allow %s\n' 'shop write shop/' 'billing write billing/' >rules
+	serve a -n 1 --rights group-rules --listen-clients front=unix:front -- "$NODE" --volatile
+	serve net -n ring='hashring -n a --requests' --group a=unix:front --rights rules \
+		--listen-clients={shop=unix:shop,billing=unix:billing}
+	for server in shop billing net; do kv -s unix:$server --to a lease shop/worker --ttl 1h; done
+	assert_equal "$(kv -s unix:shop --to a leases shop/ | cut -f 1)" @front/@shop/shop/worker
 }
 
 @test "list --keys prints keys and sizes, and no value leaves the node" {
@@ -152,8 +162,8 @@ send() {
 }
 
 @test "both commands cover all groups behind a shard router" {
-	for group in a b; do serve $group -n 1 -- "$NODE" --volatile; done
-	serve net -n ring='hashring -n a,b --requests' --group={a=unix:a,b=unix:b}
+	for group in a b meta; do serve $group -n 1 -- "$NODE" --volatile; done
+	serve net -n ring='hashring -n a,b --requests' --group={a=unix:a,b=unix:b,meta=unix:meta}
 	seq -f '["k%04.0f","value"]' 3000 | kv import
 	assert_equal "$(kv list --keys)" "$(seq -f k%04.0f 3000)"
 	assert_equal "$(kv list --keys --json k3)" '{"key":"k3000","size":7}'
@@ -161,6 +171,7 @@ send() {
 		kv --to $group lease worker --ttl 1h
 		kv --to $group lock job-$group --min-hold 1h -- true
 	done
-	assert_equal "$(kv leases | cut -f 1,7 | xargs)" 'worker a job-a a worker b job-b b'
+	kv --to meta lease mover --ttl 1h
+	assert_equal "$(kv leases | cut -f 1,7 | xargs)" 'worker a job-a a worker b job-b b mover meta'
 	shows job .group '["a","b"]'
 }

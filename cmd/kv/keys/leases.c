@@ -135,6 +135,8 @@ void command_leases(struct command *c)
 	struct shards shards = { 0 };
 	bool is_router = !list_cluster(c, &shards);
 
+	if (is_router)
+		shards_add_meta(&shards, c);
 	for (size_t i = 0; is_router && i < shards.count; i++) {
 		struct command *group;
 

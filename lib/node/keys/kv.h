@@ -88,8 +88,10 @@ struct kv_class {
 		KV_UNKNOWN,     /* none of the machine's types */
 	} kind;
 	uint8_t version;        /* of the store, that a KV_WRITE or KV_KEEP needs: see kv_version */
-	bool at_leader;         /* only the leader can answer this KV_READ */
 };
+
+/* True if only the leader can answer a KV_READ of this type. */
+bool kv_reads_at_leader(struct wire_text type);
 
 /*
  * What a request is, by its type and body; and whether it is well-formed, so that malformed ones never

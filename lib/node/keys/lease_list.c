@@ -161,20 +161,29 @@ static int name_order(struct wire_text a, struct wire_text b)
 	return order ? order : (a.len > b.len) - (a.len < b.len);
 }
 
-/* A client may omit its own "@NAME/" from the prefix, as it does from a lease's name. */
+static struct wire_text without_client(struct wire_text name)
+{
+	size_t skipped = client_prefix(name).len;
+
+	return (struct wire_text){ name.p + skipped, name.len - skipped };
+}
+
+/*
+ * Each netfault with rights on the request's path has added one "@CLIENT/" to the scope.  The client may omit those from the
+ * prefix, as it does from a lease's name.
+ */
 static bool selects_lease(const struct request *q, const struct lease *lease)
 {
-	struct wire_text name = lease_name(lease), scope = wire_text_of(q->lease);
-	size_t skipped = 0;
+	struct wire_text name = lease_name(lease), rest = name;
 
 	if (lease->lock || (q->after.p && name_order(name, q->after) <= 0))
 		return false;
-	if (has_client_prefix(scope)) {
-		if (lease->share->client != client_id_of(scope))
+	for (struct wire_text scope = wire_text_of(q->lease); has_client_prefix(scope); scope = without_client(scope)) {
+		if (client_id_of(rest) != client_id_of(scope))
 			return false;
-		skipped = client_prefix(name).len;
+		rest = without_client(rest);
 	}
-	return wire_text_starts(name, q->prefix) || wire_text_starts((struct wire_text){ name.p + skipped, name.len - skipped }, q->prefix);
+	return wire_text_starts(name, q->prefix) || wire_text_starts(rest, q->prefix);
 }
 
 static int lease_order(const void *left, const void *right)

@@ -52,7 +52,7 @@ static void pass_to_leader(struct requests *r, const struct origin *from, struct
 		unrouted_push(r, from, body);
 }
 
-static void dispatch_read(struct requests *r, const struct origin *from, struct wire_text body, bool at_leader)
+static void dispatch_read(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
 	/* The reply to a stale read would be dropped while the output is backed up.  With a leader, the read can wait. */
 	if (!(outbox_is_backed_up(r->outbox) && *r->view->leader) && read_stale(r, from, body))
@@ -60,7 +60,7 @@ static void dispatch_read(struct requests *r, const struct origin *from, struct 
 	/* A follower that cannot store entries would never reach the index of the read. */
 	if (space_is_stalled(r->space) && consensus_can_forward(r->consensus) && !from->forward)
 		forward_request(r, from, body);
-	else if (at_leader && !r->view->leads)
+	else if (!r->view->leads && kv_reads_at_leader(type))
 		pass_to_leader(r, from, body);
 	else if (read_follows_write(r, from))
 		unrouted_push(r, from, body);
@@ -228,7 +228,7 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 	else if (wait_refuse_if_full(r, from, body) || refuse_if_too_large(r, from, body))
 		return;
 	else if (class.kind == KV_READ)
-		dispatch_read(r, from, body, class.at_leader);
+		dispatch_read(r, from, type, body);
 	else if (class.kind == KV_KEEP)
 		dispatch_keep(r, from, body);
 	else if (admit_write(r, from, class.version, body))

@@ -28,7 +28,7 @@ static inline struct kv_class program_classify(void *state, struct wire_text typ
 						  const char **error)
 {
 	(void)state, (void)body, (void)error;
-	return wire_text_is(type, "apply") ? (struct kv_class){ .kind = KV_WRITE, .version = 1 } : (struct kv_class){ .kind = KV_UNKNOWN };
+	return wire_text_is(type, "apply") ? (struct kv_class){ KV_WRITE, 1 } : (struct kv_class){ KV_UNKNOWN, 0 };
 }
 
 static inline bool program_apply(void *state, uint64_t index, struct wire_text command, struct buf *reply)
