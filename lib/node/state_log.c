@@ -174,7 +174,7 @@ static void log_step_down(struct node *n, const struct stepped *s)
 		buf_printf(b, "the round trip to a quorum exceeds %.1f s", SECONDS(n->env.options->election_max_ns));
 	} else if (view(n)->transferring && apply_is_outvoted(n->apply)) {
 		buf_puts(b, "leadership was transferred because this node is outvoted");
-	} else if (view(n)->transferring && requests_transfers_for_priority(n->requests)) {
+	} else if (requests_transfers_for_priority(n->requests)) {
 		buf_puts(b, "leadership was transferred to a node with a higher priority");
 	} else if (view(n)->transferring) {
 		buf_printf(b, "leadership was transferred %s", n->signal ? "before shutdown" :

@@ -18,7 +18,7 @@ load priority.bash
 		leads_within 5 n1
 		kv net restart n3
 		stays 8 n1
-		has_obstacle n1 n3 waiting
+		has_obstacle n1 n3 backoff
 		leads_within 3 n3
 		grep "'n1' .* leadership was transferred to a node with a higher priority" log
 	END
@@ -58,6 +58,37 @@ load priority.bash
 		stays 59 n2
 		has_obstacle n2 n1 hold
 		leads_within 6 n3
+	END
+}
+
+# bats test_tags=long
+@test "repeated manual transfers cause no backoff" {
+	with_priorities '' '' --priority=5 <<-'END'
+		leads_within 5 n3
+		for node in n1 n1 n1 n2; do
+			kv transfer $node
+			leads_within 66 n3
+		done
+	END
+}
+
+@test "a manual transfer during the transfer to a higher priority has the last word" {
+	cat >filter <<-'END'
+		while read -r line; do
+			[[ $line != *'"preferred"'* || ! -e armed ]] || { mv armed started; sleep 0.2; }
+			echo "$line"
+		done
+	END
+	echo "bash filter | $NODE \"\$@\"" >filtered
+	echo 'bash filtered' >n3.run
+	with_priorities --priority=1 '' --priority=5 <<-'END'
+		kv transfer n1
+		touch armed
+		sleep 62
+		until [ -e started ]; do sleep 0.02; done
+		kv --to n1 transfer n1
+		sleep 2
+		stays 20 n1
 	END
 }
 
@@ -111,7 +142,34 @@ load priority.bash
 		stays 40 n1
 		has_obstacle n1 n3 cut_off
 		kv net heal
-		leads_within 5 n3
+		leads_within 7 n3
+	END
+}
+
+@test "a candidate whose links lose a fifth of the messages does not lead, but some loss everywhere is no obstacle" {
+	with_priorities --priority=1 '' --priority=5 <<-'END'
+		kv net crash n3
+		leads_within 5 n1
+		kv net link 'n3<>*' loss=0.2
+		kv net restart n3
+		stays 120 n1
+		kv net heal
+		kv net link 'n*>n*' loss=0.03
+		leads_within 30 n3
+	END
+}
+
+@test "a distant candidate does not lead an idle cluster, but a distant third node is no obstacle" {
+	with_priorities --priority=1 '' --priority=5 <<-'END'
+		kv net crash n3
+		leads_within 5 n1
+		kv net link 'n3<>*' delay=200ms
+		kv net restart n3
+		stays 30 n1
+		has_obstacle n1 n3 no_quorum
+		kv net heal
+		kv net link 'n2<>*' delay=200ms
+		leads_within 15 n3
 	END
 }
 
@@ -188,6 +246,7 @@ load priority.bash
 		kv transfer n1
 		leads_within 70 n2
 		stays 30 n2
+		grep "could not transfer leadership to 'n3', which has a higher priority: it retries in 9 s" log
 	END
 }
 

@@ -59,6 +59,7 @@ static const struct help helps[] = {
 	{ "follower_silence_ns",
 		"Time since the follower last replied to the leader, or since the election if that is later." },
 	{ "metrics_timestamp_us", "Unix time at which the node wrote these metrics." },
+	{ "priority", "The --priority of this node as a leader." },
 	{ "waiting", "Requests that are waiting for a reply." },
 	{ "watches", "Watches that the node holds." },
 	{ "watch_bytes", "Memory that the watches take." },

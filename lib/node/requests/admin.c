@@ -268,6 +268,9 @@ static void advance_change(struct requests *r, struct waiting *w)
 	enum admin_kind kind = kind_of(w);
 	char name[WIRE_NAME_BYTES_MAX + 1];
 
+	/* The request runs after that transfer, so that it has the last word and starts a hold. */
+	if (kind == ADMIN_TRANSFER && requests_transfers_for_priority(r))
+		return;
 	copy_name(w, name);
 	/* Once its index is committed, a leave has happened or never will. */
 	if (kind == ADMIN_LEAVE && w->key & PROPOSED) {

@@ -7,12 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum {
-	/* In units of the probation. */
-	HOLD = 20, BACKOFF_FACTOR = 3, BACKOFF_MAX = 81, FAILURES_EXPIRE = 200,
-	/* In election timeouts.  A candidate needs this long to reach a voter that has just returned. */
-	SETTLED_TIMEOUTS = 2,
-};
+/* In units of the probation. */
+enum { HOLD = 20, BACKOFF_FACTOR = 3, BACKOFF_MAX = 81, FAILURES_EXPIRE = 200 };
 
 /* A member that has stated a priority. */
 struct ranked_peer {
@@ -21,7 +17,7 @@ struct ranked_peer {
 	uint64_t backoff, failed_ns;    /* in units of the probation; the time of the last failure */
 	/* At a leader: */
 	struct buf readiness;           /* of its latest message */
-	const char *obstacle;           /* at the last survey, or NULL */
+	const char *obstacle;           /* at the last survey, or else what it waits for */
 	uint64_t obstacle_ns;           /* when it last had one */
 };
 
@@ -31,9 +27,9 @@ struct preference {
 	char expected[WIRE_NAME_BYTES_MAX + 1]; /* the last known leader, or the target of this module's transfer */
 	uint64_t hold_until_ns;
 	/* At a leader, which surveys its followers once per shortest election timeout: */
-	uint64_t epoch, survey_ns;
+	uint64_t epoch, first_survey_ns, next_survey_ns;
 	uint64_t commit[2];             /* at the last two surveys, the latest first */
-	uint64_t silent_ns[MEMBERS_MAX];        /* when the member at this position was last found silent */
+	uint64_t silent_ns[MEMBERS_MAX];        /* when the member at this position was last found silent, or 0 */
 };
 
 /* Sets of members have one bit per position in the configuration. */
@@ -88,9 +84,14 @@ static bool is_candidate(const struct requests *r, const char *name)
 
 /* --- Holds and failures --- */
 
+/* The hold replaces the backoffs.  They include earlier planned transfers, which a follower cannot tell from failures. */
 void preference_hold(struct requests *r)
 {
-	r->preference->hold_until_ns = r->env->now_ns + HOLD * readiness_probation_ns(r);
+	struct preference *p = r->preference;
+
+	p->hold_until_ns = r->env->now_ns + HOLD * readiness_probation_ns(r);
+	for (size_t i = 0; i < p->peers; i++)
+		p->peer[i].backoff = 1;
 }
 
 static bool holds(const struct requests *r)
@@ -108,6 +109,15 @@ static void expect_leader(struct preference *p, const char *name)
 	snprintf(p->expected, sizeof(p->expected), "%s", name);
 }
 
+static void count_failure(struct requests *r, struct ranked_peer *peer)
+{
+	peer->backoff = earlier(BACKOFF_FACTOR * backoff_of(r, peer), BACKOFF_MAX);
+	peer->failed_ns = r->env->now_ns;
+	if (r->view->leads && r->preference->epoch == r->view->epoch && !r->env->options->quiet)
+		warn("node '%s' could not transfer leadership to '%s', which has a higher priority: it retries in %.0f s",
+		     r->env->id, peer->name, (double)(peer->backoff * readiness_probation_ns(r)) / 1e9);
+}
+
 /* A node that makes way for one with a higher priority has not failed. */
 static void note_leader(struct requests *r)
 {
@@ -116,11 +126,11 @@ static void note_leader(struct requests *r)
 
 	if (!*r->view->leader || r->view->transferring || !strcmp(r->view->leader, p->expected))
 		return;
+	if (!r->view->leads)
+		p->hold_until_ns = 0;
 	replaced = find_peer(p, wire_text_of(p->expected));
-	if (replaced && replaced->priority >= priority_of(r, r->view->leader)) {
-		replaced->backoff = earlier(BACKOFF_FACTOR * backoff_of(r, replaced), BACKOFF_MAX);
-		replaced->failed_ns = r->env->now_ns;
-	}
+	if (replaced && !holds(r) && replaced->priority >= priority_of(r, r->view->leader))
+		count_failure(r, replaced);
 	expect_leader(p, r->view->leader);
 }
 
@@ -128,7 +138,7 @@ static void note_leader(struct requests *r)
 
 bool requests_transfers_for_priority(const struct requests *r)
 {
-	return r->view->leads && *r->preference->expected && is_candidate(r, r->preference->expected);
+	return r->view->transferring && is_candidate(r, r->preference->expected);
 }
 
 void requests_put_priority(struct requests *r, const char *dest, struct buf *message)
@@ -153,9 +163,12 @@ void requests_read_priority(struct requests *r, const struct wire_line *line, co
 
 	if (!is_transfer && !peer && !priority->kind && !r->env->options->priority)
 		return;
-	/* The reply to a request, such as `status`, is not a message of the protocol. */
-	if (line->in_reply_to.kind != WIRE_ABSENT || !consensus_is_same_cluster(r->consensus, line))
+	if (!consensus_is_same_cluster(r->consensus, line))
 		return;
+	if (line->in_reply_to.kind != WIRE_ABSENT) {
+		readiness_note_reply(r, line);
+		return;
+	}
 	wire_line_body(WIRE_NAMES("candidate", "preferred", "readiness"), line, field);
 	if (is_transfer && !wire_true(&field[PREFERRED]))
 		preference_hold(r);
@@ -183,9 +196,11 @@ static bool lags(const struct preference *p, const struct standing *standing, ui
 static void survey_followers(struct requests *r, struct survey *v)
 {
 	uint64_t now_ns = r->env->now_ns, timeout_ns = r->env->options->election_max_ns;
+	uint64_t recovery_ns = READINESS_RECOVERY_POLLS * (r->env->options->election_min_ns + r->env->options->heartbeat_ns);
 	struct preference *p = r->preference;
-	bool is_new_leader = p->epoch != r->view->epoch;
 
+	if (p->epoch != r->view->epoch)
+		p->first_survey_ns = now_ns;
 	consensus_standing(r->consensus, &v->standing);
 	v->voters = v->current = v->settled = 0;
 	for (uint32_t i = 0; i < v->standing.members.count; i++) {
@@ -195,11 +210,11 @@ static void survey_followers(struct requests *r, struct survey *v)
 		v->voters |= bit;
 		if (env_is_self(r->env, m->name))
 			v->current |= storage_is_stuck(r->storage) ? 0 : bit;
-		else if (is_new_leader || now_ns - v->standing.heard_ns[i] > timeout_ns)
+		else if (now_ns - v->standing.heard_ns[i] > timeout_ns)
 			p->silent_ns[i] = now_ns;
 		else if (!lags(p, &v->standing, i))
 			v->current |= bit;
-		if (now_ns - p->silent_ns[i] > SETTLED_TIMEOUTS * timeout_ns)
+		if (!p->silent_ns[i] || now_ns - p->silent_ns[i] > recovery_ns)
 			v->settled |= bit;
 	}
 	p->epoch = r->view->epoch;
@@ -232,7 +247,7 @@ static const char *find_obstacle(const struct requests *r, const struct survey *
 	if (report->unreachable & v->settled)
 		return "cut_off";
 	/* With flexible quorums, a leader can commit although too few voters are left for an election. */
-	if (!consensus_is_quorum(r->consensus, v->current & ~report->unreachable, v->voters))
+	if (!consensus_is_quorum(r->consensus, v->current & ~report->unreachable & ~report->distant, v->voters))
 		return "no_quorum";
 	return nullptr;
 }
@@ -249,7 +264,8 @@ static uint64_t review_candidate(struct requests *r, const struct survey *v, uin
 		return UINT64_MAX;
 	}
 	stable_since_ns = later(r->preference->silent_ns[position], now_ns - earlier(now_ns, report.uptime_ns));
-	stable_since_ns = later(stable_since_ns, peer->failed_ns);
+	stable_since_ns = later(stable_since_ns, later(peer->failed_ns, r->preference->first_survey_ns));
+	peer->obstacle = backoff_of(r, peer) > 1 ? "backoff" : "probation";
 	return later(peer->obstacle_ns + probation_ns, stable_since_ns + backoff_of(r, peer) * probation_ns);
 }
 
@@ -285,7 +301,7 @@ const char *preference_obstacle(const struct requests *r, const char *name)
 
 	if (!is_candidate(r, name))
 		return nullptr;
-	return peer->obstacle ? peer->obstacle : "waiting";
+	return peer->obstacle ? peer->obstacle : "probation";
 }
 
 /* --- The class --- */
@@ -310,9 +326,9 @@ static void turn(struct requests *r)
 	if (!p->peers)
 		return;
 	note_leader(r);
-	if (!view_can_propose(r->view) || r->env->now_ns < p->survey_ns)
+	if (!view_can_propose(r->view) || r->env->now_ns < p->next_survey_ns)
 		return;
-	p->survey_ns = r->env->now_ns + r->env->options->election_min_ns;
+	p->next_survey_ns = r->env->now_ns + r->env->options->election_min_ns;
 	transfer_to_best_candidate(r);
 }
 

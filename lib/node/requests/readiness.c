@@ -5,23 +5,34 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define PROBATION_MS KNOB(PROBATION_MS, 3000)
 #define PROBATION_TIMEOUTS KNOB(PROBATION_TIMEOUTS, 3)
 
 enum {
 	US = 1000, MS = 1000 * US,
-	LOST_POLLS = 3,                 /* a voter is unreachable after this many */
+	FIRST_POLL_ID = 1000,           /* other requests for a status have smaller ids */
 	PROBES_PER_PROBATION = 3,
 	WAIT_PER_PROBE_GAP = 8,         /* a probe appends a record, so probes become rarer during a long wait */
+};
+
+/* The missed polls are a moving sum.  A reply cancels a poll whenever it arrives, so a constant delay adds nothing. */
+static const double MISSED_DECAY = 15.0 / 16, MISSED_AT_START = 2, MISSED_TOLERATED = 2.5, MISSED_MAX = 5;
+
+struct polled_voter {
+	double missed;
+	bool is_distant;
 };
 
 struct readiness {
 	uint64_t started_ns;            /* the first turn of this process */
 	bool is_requested;
 	uint64_t requested_ns;          /* since when */
-	uint64_t measure_ns, poll_ns;   /* when each is due next */
+	uint64_t measure_ns;            /* when the next measurement is due */
 	uint64_t commit;                /* at the last measurement */
+	struct members members;         /* at that time */
+	struct polled_voter voter[MEMBERS_MAX]; /* by position */
 	struct buf field;               /* the result of that measurement; empty if the node is not ready */
 };
 
@@ -39,6 +50,8 @@ void readiness_set_requested(struct requests *r, bool is_requested)
 	self->is_requested = is_requested;
 	self->requested_ns = r->env->now_ns;
 	self->field.len = 0;
+	for (size_t i = 0; i < MEMBERS_MAX; i++)
+		self->voter[i] = (struct polled_voter){ .missed = MISSED_AT_START };
 }
 
 void readiness_put(const struct requests *r, struct buf *message)
@@ -47,43 +60,80 @@ void readiness_put(const struct requests *r, struct buf *message)
 		buf_add(message, r->readiness->field.at, r->readiness->field.len);
 }
 
+static uint64_t parse_names(const struct wire_value *list, const struct members *members)
+{
+	struct wire_value name;
+	struct wire_walk names;
+	uint64_t set = 0;
+
+	if (list->kind != WIRE_OTHER || !wire_walk_init(&names, list->json))
+		return 0;
+	while (wire_walk_next(&names, &name))
+		for (uint32_t i = 0; i < members->count; i++)
+			set |= (uint64_t)wire_is(&name, members->member[i].name) << i;
+	return set;
+}
+
 bool readiness_parse(struct wire_text text, const struct members *members, struct readiness_report *report)
 {
-	enum { UPTIME, FLUSH, UNREACHABLE, FIELDS };
-	struct wire_value field[FIELDS], name;
-	struct wire_walk names;
+	enum { UPTIME, FLUSH, UNREACHABLE, DISTANT, FIELDS };
+	struct wire_value field[FIELDS];
 	uint64_t uptime_ms, flush_us;
 
 	if (!text.len || *text.p != '{')
 		return false;
-	wire_body(WIRE_NAMES("uptime_ms", "flush_us", "unreachable"), text, field);
-	if (!wire_u64(&field[UPTIME], &uptime_ms) || !wire_u64(&field[FLUSH], &flush_us) ||
-	    field[UNREACHABLE].kind != WIRE_OTHER || !wire_walk_init(&names, field[UNREACHABLE].json))
+	wire_body(WIRE_NAMES("uptime_ms", "flush_us", "unreachable", "distant"), text, field);
+	if (!wire_u64(&field[UPTIME], &uptime_ms) || !wire_u64(&field[FLUSH], &flush_us))
 		return false;
-	*report = (struct readiness_report){ .uptime_ns = uptime_ms * MS, .flush_ns = flush_us * US };
-	while (wire_walk_next(&names, &name))
-		for (uint32_t i = 0; i < members->count; i++)
-			report->unreachable |= (uint64_t)wire_is(&name, members->member[i].name) << i;
+	*report = (struct readiness_report){
+		.uptime_ns = uptime_ms * MS, .flush_ns = flush_us * US,
+		.unreachable = parse_names(&field[UNREACHABLE], members), .distant = parse_names(&field[DISTANT], members),
+	};
 	return true;
 }
 
 /* --- Measuring --- */
 
-/* The leader is not polled: it observes that link itself. */
 static bool is_polled(const struct requests *r, const struct member *member)
 {
-	return member->voter && !env_is_self(r->env, member->name) && strcmp(member->name, r->view->leader) != 0;
+	return member->voter && !env_is_self(r->env, member->name);
 }
 
-/* Every release replies to the request for its version. */
-static void poll_voters(struct requests *r, const struct members *members)
+/* The id of a poll is the time at which it was sent. */
+static uint64_t poll_id_at_now(const struct requests *r)
 {
-	if (r->env->now_ns < r->readiness->poll_ns)
+	return FIRST_POLL_ID + r->env->now_ns / MS;
+}
+
+/* Every release replies to `status`. */
+static void poll_voters(struct requests *r)
+{
+	struct readiness *self = r->readiness;
+
+	for (uint32_t i = 0; i < self->members.count; i++) {
+		const struct member *m = &self->members.member[i];
+
+		if (!is_polled(r, m))
+			continue;
+		self->voter[i].missed = MIN(self->voter[i].missed, MISSED_MAX) * MISSED_DECAY + 1;
+		buf_printf(outbox_begin(r->outbox, m->name, false), "\"type\":\"status\",\"msg_id\":%" PRIu64, poll_id_at_now(r));
+		outbox_end(r->outbox);
+	}
+}
+
+void readiness_note_reply(struct requests *r, const struct wire_line *line)
+{
+	struct readiness *self = r->readiness;
+	uint64_t id;
+
+	if (!self->is_requested || !wire_u64(&line->in_reply_to, &id) || id < FIRST_POLL_ID)
 		return;
-	r->readiness->poll_ns = r->env->now_ns + r->env->options->election_max_ns;
-	for (const struct member *m = members->member; m < members->member + members->count; m++)
-		if (is_polled(r, m))
-			consensus_ask_version(r->consensus, m->name);
+	for (uint32_t i = 0; i < self->members.count; i++) {
+		if (!wire_text_is(line->src, self->members.member[i].name))
+			continue;
+		self->voter[i].missed--;
+		self->voter[i].is_distant = poll_id_at_now(r) - id >= r->env->options->election_min_ns / MS;
+	}
 }
 
 static void probe_disk(struct requests *r)
@@ -101,36 +151,53 @@ static bool is_ready(struct requests *r)
 	return apply_index(r->apply) >= r->readiness->commit && !space_is_stalled(r->space) && !space_is_low(r->space);
 }
 
-static void write_field(struct requests *r, const struct members *members)
+static bool is_unreachable(const struct polled_voter *voter)
 {
-	uint64_t now_ns = r->env->now_ns, silence_ns = LOST_POLLS * r->env->options->election_max_ns;
-	struct buf *field = &r->readiness->field;
+	return voter->missed > MISSED_TOLERATED;
+}
+
+static bool is_distant(const struct polled_voter *voter)
+{
+	return voter->is_distant;
+}
+
+static void write_names(struct readiness *self, const char *field, bool (*is_listed)(const struct polled_voter *))
+{
 	const char *separator = "";
 
-	buf_printf(field, ",\"readiness\":{\"uptime_ms\":%" PRIu64 ",\"flush_us\":%" PRIu64 ",\"unreachable\":[",
-		   (now_ns - r->readiness->started_ns) / MS, storage_flush_time_ns(r->storage) / US);
-	for (const struct member *m = members->member; m < members->member + members->count; m++) {
-		if (!is_polled(r, m) || now_ns - consensus_peer_version(r->consensus, m->name).replied_ns < silence_ns)
+	buf_printf(&self->field, ",\"%s\":[", field);
+	for (uint32_t i = 0; i < self->members.count; i++) {
+		if (!is_listed(&self->voter[i]))
 			continue;
-		buf_puts(field, separator);
-		wire_put_string(field, m->name, strlen(m->name));
+		buf_puts(&self->field, separator);
+		wire_put_string(&self->field, self->members.member[i].name, strlen(self->members.member[i].name));
 		separator = ",";
 	}
-	buf_puts(field, "]}");
+	buf_putc(&self->field, ']');
+}
+
+static void write_field(struct requests *r)
+{
+	struct readiness *self = r->readiness;
+
+	buf_printf(&self->field, ",\"readiness\":{\"uptime_ms\":%" PRIu64 ",\"flush_us\":%" PRIu64,
+		   (r->env->now_ns - self->started_ns) / MS, storage_flush_time_ns(r->storage) / US);
+	write_names(self, "unreachable", is_unreachable);
+	write_names(self, "distant", is_distant);
+	buf_putc(&self->field, '}');
 }
 
 static void measure(struct requests *r)
 {
 	struct readiness *self = r->readiness;
-	struct members members;
 
 	self->measure_ns = r->env->now_ns + r->env->options->election_min_ns;
 	self->field.len = 0;
 	if (is_ready(r)) {
-		consensus_members(r->consensus, &members);
-		poll_voters(r, &members);
+		consensus_members(r->consensus, &self->members);
+		write_field(r);
+		poll_voters(r);
 		probe_disk(r);
-		write_field(r, &members);
 	}
 	self->commit = r->view->commit;
 }

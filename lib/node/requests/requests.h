@@ -66,7 +66,7 @@ bool requests_receive_status(struct requests *, const struct wire_line *);
 void requests_put_priority(struct requests *, const char *dest, struct buf *message);
 /* Call for each line of a peer, before the protocol handles it.  The line's field `priority` may be absent. */
 void requests_read_priority(struct requests *, const struct wire_line *, const struct wire_value *priority);
-/* True if the target's priority has caused the running transfer of the leadership. */
+/* True while this node transfers the leadership because of the target's priority. */
 bool requests_transfers_for_priority(const struct requests *);
 
 /* --- A turn, in this order --- */
