@@ -346,7 +346,7 @@ static void judge_entry(uint64_t at)
 
 /*
  * A request's timeout starts at its last progress.  A write makes progress while the large entries before it reach a distant
- * node.  On a slow link, the register requests of a node take turns, and so do those of several nodes for one register.
+ * node.  On a slow or long link, the register requests of a node take turns, and so do those of several nodes for one register.
  */
 static uint64_t waits_since_ns(const struct call *c)
 {
@@ -354,7 +354,7 @@ static uint64_t waits_since_ns(const struct call *c)
 
 	if (c->writes && set.far && world.large_entry_ns > since_ns)
 		since_ns = world.large_entry_ns;
-	if (!set.rate_kbit || !is_one_of(c->request, "propose change"))
+	if (!(set.rate_kbit || set.far) || !is_one_of(c->request, "propose change"))
 		return since_ns;
 	for (size_t i = 0; i < call_count; i++) {
 		const struct call *other = calls[i];

@@ -184,12 +184,21 @@ static int reap(struct node *n)
 	return status;
 }
 
+/* Earlier lines may be about damage that the node has repaired since. */
+static bool last_line_has(const char *errors, const char *words)
+{
+	const char *last = *errors ? memrchr(errors, '\n', strlen(errors) - 1) : NULL;
+
+	return strstr(last ? last : errors, words);
+}
+
 /* The faults explain some exits, and the operator then does what the manual says. */
 static void judge_exit(struct node *n, int status)
 {
 	int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 	const char *errors = process_errors(n);
-	bool is_damage = n->damaged && (code == EXIT_DATA || (code == EXIT_SYSTEM && strstr(errors, strerror(EBADMSG))));
+	bool is_injected = n->may_fail && last_line_has(errors, strerror(EIO));
+	bool is_damage = n->damaged && (code == EXIT_DATA || (code == EXIT_SYSTEM && !is_injected && strstr(errors, strerror(EBADMSG))));
 
 	tell("%s ends with status %d", n->name, code);
 	if (is_damage && world.rolled_back) {
