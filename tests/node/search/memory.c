@@ -70,14 +70,17 @@ void memory_judge_refusal(const struct call *c)
 		found("full memory refuses a request that adds nothing", "%s gets %s", shown(c->request), shown(c->reply));
 }
 
-static size_t largest_request_bytes(void)
+/* A follower accepts entries until its leader has learned that it is short of room, so all of one burst may arrive. */
+static size_t tolerated_excess_bytes(void)
 {
-	static size_t measured, most;
+	static size_t measured, burst, most;
 
 	for (; measured < call_count; measured++) {
 		size_t bytes = json_dumpb(calls[measured]->request, NULL, 0, 0);
+		bool continues_burst = measured && calls[measured]->sent_ns == calls[measured - 1]->sent_ns;
 
-		most = MAX(most, bytes);
+		burst = bytes + (continues_burst ? burst : 0);
+		most = MAX(most, MAX(burst + bytes, REQUESTS_BEYOND * bytes));
 	}
 	return most;
 }
@@ -88,7 +91,7 @@ void memory_judge_use(const struct node *n)
 	uint64_t budget = memory_budget_kb(n) << 10;
 
 	if (n->report.state_bytes > budget && !n->budget_kb && !history->inherited &&
-	    n->report.state_bytes > budget + REQUESTS_BEYOND * largest_request_bytes())
+	    n->report.state_bytes > budget + tolerated_excess_bytes())
 		found("the state exceeds the memory budget", "%s has %" PRIu64 " of %" PRIu64 " bytes", n->name,
 		      n->report.state_bytes, budget);
 }
