@@ -191,7 +191,10 @@ static uint64_t backlog_of(const struct survey *v, size_t i)
 	return MIN(MIN(v->standing.backlog[i], WIRE_NUMBER_MAX) + entries * RECORD_BYTES, WIRE_NUMBER_MAX);
 }
 
-/* True if the next entry is still crossing the links to a quorum without this member. */
+/*
+ * True if the next entry is still crossing the links to a quorum without this member.  A member without room for its backlog
+ * may drop the entries, and receive them again and again.
+ */
 static bool others_are_receiving(const struct quorum *q, const struct survey *v, size_t member)
 {
 	uint64_t stored = v->self, receiving = 0;
@@ -203,7 +206,7 @@ static bool others_are_receiving(const struct quorum *q, const struct survey *v,
 			continue;
 		if (v->standing.complete[i] > q->commit)
 			stored |= UINT64_C(1) << i;
-		else if (q->ctx.env->now_ns < delivered_ns + q->ctx.env->options->election_max_ns)
+		else if (q->ctx.env->now_ns < delivered_ns + q->ctx.env->options->election_max_ns && (uint64_t)v->log[i] >= backlog_of(v, i))
 			receiving |= UINT64_C(1) << i;
 	}
 	return receiving && is_quorum(q, v, stored | receiving);
