@@ -17,7 +17,7 @@ PEERS_PACKAGES = git g++ $(CLANG) libc6-dev-arm64-cross pkg-config gdb golang-go
 	nats-server graphite-carbon carbon-c-relay golang-github-shopify-sarama-dev $(SAN_PACKAGES)
 
 # The headers that the C files under tests include.
-TEST_HEADERS  = libcmocka-dev libmemcached-dev
+TEST_HEADERS  = libcmocka-dev libmemcached-dev libnghttp2-dev
 FUZZ_PACKAGES = $(CLANG) $(CLANG_SANITIZERS)
 LINT_PACKAGES = git ccache shellcheck flake8 mypy $(CLANG) clang-tidy-22 eslint node-css-tree
 

@@ -6,6 +6,7 @@ $(DRIVERS): OWN_LIBS = -lmemcached -lhashkit
 $(DRIVERS): %: %.o
 	$(LINK)
 
+$(BUILD)/tests/bench/etcd_put: OWN_LIBS = -lnghttp2
 $(BUILD)/tests/bench/lin: $(BUILD)/libfaultline.a
 
 .PHONY: bench bench-build

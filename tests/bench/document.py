@@ -121,15 +121,15 @@ def with_commas(number: str) -> str:
 
 def merge_protocols(rows: list[Row]) -> Row:
     """Merges the rows that `ratio_row` of tests/bench/pairs has printed for one metric."""
-    values, ratios, missed = dict.fromkeys(PROTOCOLS, ""), dict.fromkeys(PROTOCOLS, ""), []
+    pairs, missed = dict.fromkeys(PROTOCOLS, ["", "", ""]), []
     for metric, subject, value, peer_value, ratio, extremes, goal in rows:
-        values[subject] = with_commas(value)
-        ratios[subject] = f"**{ratio}**<br>({extremes})" if extremes else f"**{ratio}**"
+        ratio = f"**{ratio}**<br>({extremes})" if extremes else f"**{ratio}**"
+        pairs[subject] = [with_commas(value), with_commas(peer_value), ratio]
         if goal.endswith("missed"):
             missed.append(subject)
     if 0 < len(missed) < len(rows):
         goal = f"{goal.partition(':')[0]}: missed by {missed[0]}"
-    return [metric, *values.values(), with_commas(peer_value), *ratios.values(), goal]
+    return [metric, *(cell for pair in pairs.values() for cell in pair), goal]
 
 
 def chart_ratio(row: Row, peer: str) -> Ratio:
@@ -150,8 +150,8 @@ class Summary:
         peer = table.head[3]
         metrics = [list(rows) for _, rows in groupby(table.rows, lambda row: row[0])]
         self.chart_rows += [[chart_ratio(row, peer) for row in rows] for rows in metrics]
-        return Table(["what", *PROTOCOLS, peer, "Raft's ratio", "Paxos' ratio", "goal"],
-                     ["---", *["--:"] * 5, "---"], [merge_protocols(rows) for rows in metrics])
+        return Table(["what", *(cell for protocol in PROTOCOLS for cell in (protocol, peer, "ratio")), "goal"],
+                     ["---", *["--:"] * 6, "---"], [merge_protocols(rows) for rows in metrics])
 
     def selection(self, lines: list[str], title: str) -> Iterator[str]:
         tables, sources = [], {}

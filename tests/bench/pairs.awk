@@ -2,37 +2,35 @@
 #
 #     awk -v metric=METRIC -v subject=SERVER -v peer=SERVER -f pairs.awk SAMPLES
 #
-# A sample is METRIC, SERVER, ROUND and VALUE, separated by tabs.  The output is the subject's median, the peer's median, and the
-# median, lowest and highest of the rounds' ratios.  The exit status is 1 if no round has a ratio.
+# A sample is METRIC, SERVER, ROUND and VALUE, separated by tabs.  The output is the subject's value, the peer's value and their
+# ratio in the round with the median ratio, and then the lowest and highest ratio.  Of two middle rounds, the one with the lower
+# ratio counts.  The exit status is 1 if no round has a ratio.
 
 BEGIN { FS = "\t" }
 
-$1 == metric && $2 == subject { of_subject[$3] = $4 }
-$1 == metric && $2 == peer { of_peer[$3] = $4 }
+$1 == metric && $2 == subject { of_subject[$3] = $4 + 0 }
+$1 == metric && $2 == peer { of_peer[$3] = $4 + 0 }
 
 END {
-	for (round in of_subject) {
-		if (!(of_peer[round] > 0))
-			continue
-		count++
-		insert(subjects, of_subject[round])
-		insert(peers, of_peer[round])
-		insert(ratios, of_subject[round] / of_peer[round])
-	}
+	for (round in of_subject)
+		if (of_peer[round] > 0)
+			insert(round)
 	if (!count)
 		exit 1
-	print rounded(median(subjects)), rounded(median(peers)), rounded(median(ratios)), rounded(ratios[1]), rounded(ratios[count])
+	median = rounds[int((count + 1) / 2)]
+	print rounded(of_subject[median]), rounded(of_peer[median]), rounded(ratio(median)),
+		rounded(ratio(rounds[1])), rounded(ratio(rounds[count]))
 }
 
-# Keeps the `count` elements of a list sorted.
-function insert(list, x,    i)
+function ratio(round) { return of_subject[round] / of_peer[round] }
+
+# Keeps the rounds sorted by their ratios.
+function insert(round,    i)
 {
-	for (i = count; i > 1 && list[i - 1] > x + 0; i--)
-		list[i] = list[i - 1]
-	list[i] = x + 0
+	for (i = ++count; i > 1 && ratio(rounds[i - 1]) > ratio(round); i--)
+		rounds[i] = rounds[i - 1]
+	rounds[i] = round
 }
-
-function median(list) { return (list[int((count + 1) / 2)] + list[int(count / 2) + 1]) / 2 }
 
 function rounded(x)
 {

@@ -48,20 +48,6 @@ static void send_pipeline(struct connection *c, uint64_t *random)
 		err(FAILURE, "cannot send a pipeline");
 }
 
-/* Only an error or a missing key puts a minus sign into these replies. */
-static void receive_replies(struct connection *c)
-{
-	char bytes[BUFFER_BYTES];
-	ssize_t len = read(c->fd, bytes, sizeof(bytes));
-
-	if (len <= 0)
-		errx(FAILURE, "the server closed a connection");
-	if (memchr(bytes, '-', (size_t)len))
-		errx(FAILURE, "unexpected reply: %.*s", (int)len, bytes);
-	for (ssize_t i = 0; i < len; i++)
-		c->awaited_lines -= bytes[i] == '\n';
-}
-
 int main(int argc, char **argv)
 {
 	struct connection connections[CONNECTIONS];
@@ -85,7 +71,7 @@ int main(int argc, char **argv)
 		for (int i = 0; i < count; i++) {
 			struct connection *c = events[i].data.ptr;
 
-			receive_replies(c);
+			c->awaited_lines -= redis_socket_count_lines(c->fd);
 			if (c->awaited_lines)
 				continue;
 			completed += PIPELINE;

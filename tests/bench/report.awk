@@ -94,7 +94,7 @@ function speed_cells(label_text, speed, middle, peer)
 # The variant NAME.one follows the variant NAME, and has a single key.
 function speeds(in_section,    v, name, cells)
 {
-	table("what|Mkeys/s|ns/key|s|spread|MB|rate / libmemcached", "lrrrrrr")
+	table("what|Mkeys/s|ns/key|Mkeys|s|spread|MB|rate / libmemcached", "lrrrrrrr")
 	for (v = 1; v <= variants; v++) {
 		if (section[v] != in_section)
 			continue
@@ -105,13 +105,13 @@ function speeds(in_section,    v, name, cells)
 		}
 		cells = sprintf("%.3f|%s|%.1f", median(wall, name), spread(name), median(rss, name) / 1024)
 		if (keys[name] > 1) {
-			cells = sprintf("%.1f|%s", median(cpu, name) / keys[name] * 1e9, cells)
+			cells = sprintf("%.1f|%g|%s", median(cpu, name) / keys[name] * 1e9, keys[name] / 1e6, cells)
 			row(speed_cells(label[v], rate(name), cells, base[v]))
 			continue
 		}
-		row(label[v] "|||" cells)
+		row(label[v] "||||" cells)
 		if (known(id[v - 1]) && lookups(id[v - 1]) > 0)
-			row(speed_cells("lookups alone", lookups(id[v - 1]), "|||", base[v - 1]))
+			row(speed_cells("lookups alone", lookups(id[v - 1]), "||||", base[v - 1]))
 	}
 	flush_table()
 }

@@ -58,12 +58,12 @@ results() { grep -E '^(result of|\| rate of|\*\*)' "tests/bench/$1.md"; }
 	assert_output 'a peer b b peer a a peer b '
 }
 
-@test "a row has the median of the pairs' ratios and their range, not the ratio of the medians" {
+@test "a row has the pair with the median ratio, and the range of the ratios" {
 	run harness 'declare -A rates=([peer1]=100 [peer2]=200 [peer3]=900 [a1]=300 [a2]=2400 [a3]=1800)
 		turn() { record rate "${rates[$server$round]}"; }
 		pairs=3; alternate turn peer a; compare rate'
 	assert_line '| what | of | measured | peer | ratio | range | goal |'
-	assert_line '| rate | a | 1800 | 200 | 3.00× | 2.00–12.0× |  |'
+	assert_line '| rate | a | 300 | 100 | 3.00× | 2.00–12.0× |  |'
 }
 
 @test "a turn without a value fails the section" {
@@ -75,13 +75,13 @@ results() { grep -E '^(result of|\| rate of|\*\*)' "tests/bench/$1.md"; }
 	invent_tree
 	RESULT=1 tests/bench/all
 	harness 'declare -A base=([peer]=1000 [raft-node]=3000 [paxos-node]=1000)
-		turn() { record time $((base[$server] / 100 + round)); record "rate <1>" $((base[$server] * round)); }
+		turn() { record time $((base[$server] / 100 + round)); record "rate <1>" ${base[$server]}; }
 		pairs=3; alternate turn peer raft-node paxos-node
 		compare_with_goal time "<=" 3; compare_with_goal "rate <1>" ">=" 2' >>work/parts/puts.md
 	tests/bench/all --render
 	run cat tests/bench/RESULTS.md
-	assert_line '| rate <1> | 6,000 | 2,000 | 2,000 | **3.00×** | **1.00×** | >= 2×: missed by paxos-node |'
-	assert_line '| time | 32.0 | 12.0 | 12.0 | **2.67×**<br>(2.54–2.82×) | **1.00×** | <= 3×: met |'
+	assert_line '| rate <1> | 3,000 | 1,000 | **3.00×** | 1,000 | 1,000 | **1.00×** | >= 2×: missed by paxos-node |'
+	assert_line --regexp '^\| time \| 32.0 \| 12.0 \| \*\*2.67×\*\*<br>\(2.54–2.82×\) \| .* \| \*\*1.00×\*\* \| <= 3×: met \|$'
 	xmllint --noout tests/bench/headline.svg
 	grep -F '>2.67×</text>' tests/bench/headline.svg
 }

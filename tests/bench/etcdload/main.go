@@ -4,6 +4,7 @@
 //
 // These commands use the leader among the endpoints, and wait until there is one:
 //
+//	leader        prints its endpoint
 //	fill          stores every key, and the key that the conditions of txn read
 //	put, get      writes or linearizably reads a random key
 //	put-retrying  writes a random key, and retries after an error, which an election can cause
@@ -134,6 +135,8 @@ func main() {
 	endpoints := flag.Args()[1:]
 	value = strings.Repeat("v", *valueBytes)
 	switch {
+	case command == "leader":
+		fmt.Println(findLeader(endpoints))
 	case command == "fill":
 		fill(connect(findLeader(endpoints)))
 	case command == "grant":
