@@ -328,6 +328,8 @@ UNIT_PREFIX = $(call q,$(subst $() ,\\x20,$(subst &,\&,$(PREFIX))))
 PAGES     = $(wildcard man/man*/*.[1-9])
 GUIDES    = $(wildcard man/guide/*.md man/guide/*.svg)
 GUIDE_DIR = share/doc/faultline
+# The sources are not installed, so this script for sed replaces each link to one by its text and the path.
+UNLINK_SOURCES = 's|\[([^][]*)\]\(\.\./\.\./([^)]*)\)|\1 (`\2`)|g'
 
 # functions_of CORE: the functions that the core's page names. Each gets a link to that page.
 functions_of = $(filter $(1)_%,$(shell grep -oE 'F[no] [a-z0-9_]+' man/man3/$(1).3))
@@ -359,6 +361,7 @@ install: all install-folders install-library  ## install under PREFIX (/usr/loca
 	for p in $(PAGES); do install -m 644 $$p $(TO)/share/$$p || exit 1; done
 	for f in $(FUNCTIONS); do ln -sf $${f%:*}.3 $(TO)/share/man/man3/$${f#*:}.3 || exit 1; done
 	install -m 644 $(GUIDES) $(TO)/$(GUIDE_DIR)
+	sed -E -i $(UNLINK_SOURCES) $(addprefix $(TO)/$(GUIDE_DIR)/,$(notdir $(filter %.md,$(GUIDES))))
 	for t in $(COMPLETED); do \
 		$(BUILD)/bin/$$t --completion bash >$(TO)/$(BASH_DIR)/$$t && \
 		$(BUILD)/bin/$$t --completion zsh >$(TO)/$(ZSH_DIR)/_$$t && \

@@ -60,11 +60,13 @@ from_build() {
 	assert_equal "$(find . | sort)" "$before"
 }
 
-@test "every guide is installed with the files that it links to, apart from the source code" {
+@test "every guide is installed with the files that it links to, and names source files without a link" {
 	from_build install PREFIX="$PWD/prefix"
 	cd prefix/share/doc/faultline
-	diff -r "$top/man/guide" .
-	grep -ohE '\]\([^)#:]+[)#]' -- *.md | tr -d '](#)' | grep -v '^\.\./\.\./lib/' | xargs ls
+	diff -r -I lib/core/ "$top/man/guide" .
+	grep -ohE '\]\([^)#:]+[)#]' -- *.md | tr -d '](#)' | xargs ls
+	# shellcheck disable=SC2016 # the backticks are Markdown
+	grep -F '`raft_advance_commit_index` (`lib/core/raft/rules/commit.c`)' consensus.md
 }
 
 @test "every function of the library, and no other name, leads to a manual page that names it" {
