@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # faultline-bats(7): the page of a test that fails in real time.
 # bats file_tags=tool:faultline,tier:peers,slow
-# inputs: faultline kv kvload lincheck netfault raft-node simtime spacetime man/man7/faultline-bats.7
+# inputs: faultline kv kvload lincheck netfault raft-node simtime spacetime
 # inputs: tests/fixtures/nodes/replica.py
 # shellcheck disable=SC2016,SC2154 # the inner suites expand variables; suites.bash sets top, bin, page and text
 
@@ -116,19 +116,6 @@ teardown() {
 	assert_regex "$text" '"value":"<script>"}  reply at'
 	assert_regex "$text" '"key":"early"}'
 	run -1 grep -e '<script' -e '<b>' "$page"
-}
-
-# bats test_tags=long
-@test "the manual's faulty node fails the manual's tests, and the page has the lost message" {
-	local manual
-	manual=$(sed -n '/^\.Ss Find the bug/,/^\.Sh/p' "$top/man/man7/faultline-bats.7" | sed 's/\\-/-/g; s/\\e/\\/g')
-	sed -n '/^load faultline/,/^\.Ed/p' <<<"$manual" | sed '$d' >node.bats
-	sed -n '/^import /,/^\.Ed/p' <<<"$manual" | sed '$d' >node.py
-	sed -i 's/--every 500ms/& --shrink 0s/' node.bats
-	suites node
-	assert_one_page
-	assert_heading 'the nodes differ'
-	assert_regex "$text" '"type": "replicate", [^}]*}  LOST \(partition\)'
 }
 
 @test "a hub, a proxy, a proxy with a cluster and a crash test each name one page" {

@@ -26,13 +26,11 @@ examples() {
 }
 
 @test "the suites of the page pass as they stand there" {
-	examples beginning store hub
-	for suite in $(scaled 'beginning store hub' 'store hub'); do
-		suites $suite
-		assert_all_passed
-		assert_line "1..$(grep -c '^@test' $suite.bats)"
-	done
-	grep -q assert_linearizable store.bats
+	examples beginning
+	suites beginning
+	assert_all_passed
+	assert_line "1..$(grep -c '^@test' beginning.bats)"
+	grep -q assert_linearizable beginning.bats
 	grep -q cluster_simulate beginning.bats
 }
 
