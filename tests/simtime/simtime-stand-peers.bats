@@ -2,7 +2,7 @@
 # gdb inspects the processes that simtime --until and netfault --stop leave stopped.
 # shellcheck disable=SC2154 # stand.bash sets these variables
 # bats file_tags=tool:simtime,tier:peers
-# inputs: netfault simtime man/man1/simtime.1 tests/tools/man-examples
+# inputs: netfault simtime tests/fixtures/rare-failure.mdoc tests/tools/man-examples
 
 load stand.bash
 
@@ -61,10 +61,6 @@ beats_of() {
 }
 
 @test "from a rare failure to its line, as simtime(1) says" {
-	# The failure is less rare: both customers come within a fifth of a second.
-	sed -n '/^\.Ss A rare failure/,/^\.Sh/{s/^\\&\$ /$ /;s/Intn(10000)/Intn(200)/;p}' "$top/man/man1/simtime.1" >page
-	assert_equal "$(grep -c '^\$ ' page)" 10
-	assert grep -q 'Intn(200)' page
-	run "$top/tests/tools/man-examples" page
+	run "$top/tests/tools/man-examples" "$top/tests/fixtures/rare-failure.mdoc"
 	assert_success
 }
