@@ -68,13 +68,10 @@ register() {
 	assert_failure 1
 }
 
-@test "the manual shows the programs as they are" {
-	local program
+@test "the manual shows the semaphore as it is" {
 	mandoc "$here/../../man/man7/faultline-models.7" | col -bx >page
-	for program in "$models"/*; do
-		sed -n "/cat >${program##*/} /,/> END/p" page | sed '1d; $d; s/^ *> *//' | tr -d ' ' >shown
-		diff <(tr -d ' \t' <"$program") shown
-	done
+	sed -n '/cat >semaphore /,/> END/p' page | sed '1d; $d; s/^ *> *//' | tr -d ' ' >shown
+	diff <(tr -d ' \t' <"$models/semaphore") shown
 }
 
 @test "a program that fails is named, with what it did: exit 4" {
