@@ -27,8 +27,8 @@ deny() { jq --arg call "$1" '.syscalls |= map(.names -= [$call] | select(.names 
 	echo "# the image has $(podman images --format '{{.Size}}' faultline)" >&3
 }
 
-@test "README's two lines start a store that opens no port" {
-	documented 'docker run' README.md
+@test "the guide's two lines start a store that opens no port" {
+	documented '--name store'
 	assert_equal "$(podman exec store kv get greeting)" hello
 	assert_equal "$(podman exec store sed 1d /proc/net/tcp)" ''
 }

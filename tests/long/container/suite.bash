@@ -35,10 +35,10 @@ teardown() {
 
 teardown_file() { sandbox_stop; }
 
-# documented TEXT [FILE]: runs the first block of commands that contains TEXT, by default in the operations guide.
+# documented TEXT: runs the first block of commands in the operations guide that contains TEXT.
 documented() {
 	local commands
-	commands=$(awk -v RS= -v text="$1" '/^    / && index($0, text) { print; exit }' "$top/${2:-man/guide/operations.md}")
+	commands=$(awk -v RS= -v text="$1" '/^    / && index($0, text) { print; exit }' "$top/man/guide/operations.md")
 	[ -n "$commands" ] || fail "no block of commands contains '$1'"
 	eval "$commands" </dev/null
 }

@@ -106,10 +106,10 @@ has_series() { [ "$(query "$2")" = "$1" ]; }
 	assert_output --partial n3
 }
 
-@test "a member with a damaged log fails, and recovers as the runbook describes" {
+@test "a member with a damaged log rejoins by itself, as the runbook describes" {
 	on n3 'systemctl stop faultline; sed -i "2s/./X/20" /var/lib/faultline/n3/*.log'
-	run ! on n3 'systemctl start faultline'
-	eventually has_failed n3
-	on n3 'mv /var/lib/faultline/n3 /var/lib/faultline/damaged; systemctl start faultline'
+	on n3 'systemctl start faultline'
 	on n1 "$clients wait caught-up n3"
+	on n3 'journalctl -u faultline' | grep damaged
+	on n3 'kv -s unix:/run/faultline/control scrub'
 }
