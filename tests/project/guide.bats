@@ -52,6 +52,11 @@ commands_work() {
 	commands_work hashing
 }
 
+# bats test_tags=long
+@test "every command of own-server.md prints what the guide shows" {
+	commands_work own-server
+}
+
 @test "every command of pipes.md prints what the guide shows" {
 	commands_work pipes
 }

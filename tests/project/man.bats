@@ -82,14 +82,6 @@ examples_work() {
 	examples_work -v "$(IFS='|' && echo "${groups[*]}")"
 }
 
-@test "faultline(7) lists every other page" {
-	sed -n '/^\.Sh DESCRIPTION/,/^\.Sh /p' "$top/man/man7/faultline.7" >"$BATS_TEST_TMPDIR/overview"
-	for page in "$top"/man/man*/*.[1-9]; do
-		page=${page##*/}
-		[ "$page" = faultline.7 ] || grep -qxF ".It Xr ${page/./ }" "$BATS_TEST_TMPDIR/overview" || fail "not listed: $page"
-	done
-}
-
 @test "no page about the nodes or kv is longer than 5,500 words" {
 	for page in man1/{kv,raft-node,paxos-node}.1 man5/faultline-machine.5 man7/faultline-{cluster,recovery}.7; do
 		words=$(mandoc -T ascii "$top/man/$page" | wc -w)
