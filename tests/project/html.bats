@@ -41,14 +41,25 @@ dead_links() {
 	assert_output $'a.html #y\na.html a.html#z\na.html b.svg'
 }
 
-@test "the index links to every page and guide, with a description" {
+@test "the index links once to every page and guide" {
 	for source in "$top"/man/man*/*.[1-9] "$top"/man/guide/*.md; do
-		grep -qE "href=\"$(basename "$source" .md).html\">[^<]+</a></td><td>[A-Za-z]" index.html || fail "not listed: $source"
+		assert_equal "$source: $(grep -c "href=\"$(basename "$source" .md).html\"" index.html)" "$source: 1"
 	done
 }
 
-@test "the index opens with where to start, and the guide to consensus links to the functions of the rules" {
-	assert_equal "$(grep -m 1 '<h2>' index.html)" '<h2>Start here</h2>'
+@test "the index opens with three numbered paths, which the reference follows" {
+	assert_equal "$(grep -oE 'id="Path_.|<ol|<h2>Reference' index.html | paste -sd ' ')" \
+		'id="Path_1 <ol id="Path_2 <ol id="Path_3 <ol <h2>Reference'
+}
+
+@test "a long page or guide has a list of contents, and a short one has none" {
+	grep -q '<li class="level1"><a href="#EXIT_STATUS">' netfault.1.html
+	grep -q '<li class="level2"><a href="#Link_faults">' netfault.1.html
+	grep -q '<li class="level2"><a href="#add-a-node">' pipes.html
+	run -1 grep 'class="contents"' faultline.1.html own-node.html
+}
+
+@test "the guide to consensus links to the functions of the rules" {
 	grep -q 'href="lib-core-raft-rules-commit.c.html#raft_advance_commit_index"' consensus.html
 }
 
@@ -76,7 +87,7 @@ dead_links() {
 	grep -q 'href="netfault.1.html"' kv.1.html
 	grep -q 'href="faultline-recovery.7.html#Backups"' paxos-node.1.html
 	grep -q 'href="https://manpages.debian.org/jq.1"' kv.1.html
-	grep -q 'href="faultline-protocol.7.html"' store.html
+	grep -q 'href="faultline-log.5.html"' store.html
 	run -1 grep -E 'manpages.debian.org/(faultline|(raft|paxos)-node)|<a class="(Xr|Sx)">' ./*.html
 }
 
