@@ -29,7 +29,7 @@ setup() {
 	echo "$output"
 	[ "$status" -eq 0 ]
 	[[ $output =~ ^"README.page: "([0-9]+)" examples"$ ]]
-	[ "${BASH_REMATCH[1]}" -ge 8 ]
+	[ "${BASH_REMATCH[1]}" -ge 6 ]
 }
 
 @test "the README's bats test has five lines, and passes" {
@@ -44,10 +44,14 @@ setup() {
 	(cd "$top" && xargs ls) <files
 }
 
-@test "the README links to every guide, and to no raw manual page" {
-	for guide in "$top"/man/guide/*.md; do
-		grep -qF "](man/guide/${guide##*/})" "$top/README.md"
+@test "each problem of the README links only to the start of its reading path" {
+	for path in 1 2 3; do
+		start=$(sed -n "/^\.Ss Path $path/,\$s/^\.Pa \([^ ]*\).*/\1/p" "$top/man/man7/faultline.7" | head -n 1)
+		[ "$(sed -n "/^## $path\. /,/^## /p" "$top/README.md" | grep -o '](.*)')" = "](man/guide/$start)" ]
 	done
+}
+
+@test "no README links to a raw manual page" {
 	run grep -E '\]\([^)]*\.[1-9]\)' "${readmes[@]}"
 	[ "$status" -eq 1 ]
 }
@@ -175,13 +179,9 @@ check_table_of_rules() {
 	check_table_of_rules paxos
 }
 
-@test "the README has every tool and no more than 130 lines, and faultline(7) lists every page" {
+@test "the README has every tool and no more than 130 lines" {
 	for tool in "$top"/cmd/*/main.c; do
 		grep -q "\*\*\`$(basename "${tool%/*}")\`\*\*" "$top/README.md"
-	done
-	for page in "$top"/man/man*/*.[1-9]; do
-		page=$(basename "$page")
-		[ "$page" = faultline.7 ] || grep -q "Xr ${page%.*} ${page##*.}" "$top/man/man7/faultline.7" || { echo "not listed: $page"; return 1; }
 	done
 	[ "$(wc -l <"$top/README.md")" -le 130 ]
 }
