@@ -1,4 +1,10 @@
-/* store_hints: infers from a node's command, and from the files that it names, whether the node may hold a store. */
+/*
+ * store_hints: infers from a node's command, and from the files that it names, whether the node may hold a store.
+ *
+ * It may if the command, or a script, link or variable that it uses, names raft-node, paxos-node, a program such as ssh or
+ * docker, or a directory with a store.  It also may if the command cannot be inspected, for example because of a command
+ * substitution, until the node has read its input or sent a message.
+ */
 #ifndef NETFAULT_CLUSTER_STORE_HINTS_H
 #define NETFAULT_CLUSTER_STORE_HINTS_H
 
