@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# hashring --diff --draw: the moves in the diagram are those of real keys.
+# hashring --draw: the captions, and the moves in the diagram, which are those of real keys.
 # bats file_tags=tool:hashring,tier:rest,sanitized-long
 # inputs: hashring
 
@@ -71,4 +71,19 @@ bands() {
 	assert_output --partial 'from 262144 samples'
 	run -0 hashring -a pymemcache --diff nodes nodes --draw
 	assert_output --partial 'from 4096 samples'
+}
+
+@test "the balance is given in per cent of the fair share" {
+	run -0 hashring -n a,b,c --points 32 --draw
+	assert_output --partial 'The fullest node, b, is 5.6 % above its fair share. The emptiest is 4.4 % below.'
+	assert_line --regexp '>31.86<.*>−4.4 %<'
+}
+
+@test "no bar has a negative width, whatever the number of nodes and their names" {
+	for count in 1 20 200; do
+		nodes=$(seq -s , -f 'cache-session-store.eu-west-1a.example.com-%g=2' "$count")
+		run -0 hashring --points 2 --diff "$nodes" "$nodes,new" --draw
+		assert_line --index 0 --partial "width='830'"
+		refute_output --partial "width='-"
+	done
 }

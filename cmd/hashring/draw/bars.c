@@ -1,8 +1,8 @@
 /*
  * bars: the list of nodes, a bar each: how long is its share, a tick is its ideal.
  *
- * Up to 20 nodes stand in one block, up to 40 in two.  Of more the ten at either
- * end are listed, and a histogram has them all.  In a plan each node has a pale
+ * Up to 40 nodes stand in one block.  Of more, two blocks list the ten at either
+ * end, and a histogram has them all.  In a plan each node has a pale
  * bar for the time before the change, and a solid bar for the time after it.
  */
 #include "lib/base/err.h"
@@ -13,10 +13,11 @@
 #include <stdlib.h>
 
 enum {
-	BLOCK_ROWS = 20, END_ROWS = 10,
+	BLOCK_ROWS = 40, END_ROWS = 10,
 	HEAD = 26, TITLE = 20, NOTE = 22,
-	GAP = 36,                       /* between blocks */
-	NAME_X = 22,
+	GAP = 20,                       /* between blocks */
+	NAME_X = 22, BAR_WIDTH_MIN = 100, DEVIATION_WIDTH = 68,
+	NAME_WIDTH_MAX = 1900,          /* in hundredths of an em */
 };
 
 struct scored {
@@ -33,7 +34,7 @@ struct block {
 struct bars {
 	const struct picture *p;
 	struct block block[2];
-	uint32_t blocks, left_out;
+	uint32_t left_out;
 	bool cut;
 	double longest;                 /* share of the longest bar or tick */
 	unsigned decimals;              /* of a share in per cent */
@@ -78,7 +79,7 @@ static const char *end_title(const struct picture *p, bool least)
 	if (p->plan)
 		return least ? "Largest losses" : "Largest gains";
 	if (p->circle)
-		return least ? "Smallest fraction for the weight" : "Largest fraction for the weight";
+		return least ? "Emptiest nodes" : "Fullest nodes";
 	if (p->weighted)
 		return least ? "Smallest weights" : "Largest weights";
 	return least ? "Last nodes" : "First nodes";
@@ -96,7 +97,6 @@ static void list_ends(struct bars *b, uint32_t n)
 		least--;
 	qsort(b->list + n - least, least, sizeof *b->list, by_score_rising);
 	b->cut = true;
-	b->blocks = 2;
 	b->block[0] = (struct block){ end_title(b->p, false), b->list, most };
 	b->block[1] = (struct block){ end_title(b->p, true), b->list + n - least, least };
 }
@@ -104,8 +104,8 @@ static void list_ends(struct bars *b, uint32_t n)
 static void make_blocks(struct bars *b)
 {
 	const struct picture *p = b->p;
-	bool many = p->rows > 2 * BLOCK_ROWS;
-	uint32_t n = 0, half;
+	bool many = p->rows > BLOCK_ROWS;
+	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < p->rows; i++) {
 		const struct row *r = &p->row[i];
@@ -114,21 +114,12 @@ static void make_blocks(struct bars *b)
 		if (!many || p->plan || has_bar(r, IS))
 			b->list[n++] = (struct scored){ i, score(p, r) };
 	}
-	if (n > 2 * BLOCK_ROWS) {
+	if (n > BLOCK_ROWS)
 		list_ends(b, n);
-	} else {
-		b->blocks = n > BLOCK_ROWS ? 2 : 1;
-		half = (n + b->blocks - 1) / b->blocks;
-		b->block[0] = (struct block){ "Fraction of the keys per node", b->list, half };
-		b->block[1] = (struct block){ "", b->list + half, n - half };
-	}
+	else
+		b->block[0] = (struct block){ "Share of the keys per node", b->list, n };
 	b->left_out = p->rows - b->block[0].n - b->block[1].n;
-	b->row_height = p->rows <= 8 ? 28 : p->rows <= 12 ? 24 : 20;
-}
-
-static uint32_t block_rows(const struct bars *b)
-{
-	return b->block[0].n > b->block[1].n ? b->block[0].n : b->block[1].n;
+	b->row_height = p->rows <= 5 ? 36 : p->rows <= 8 ? 28 : p->rows <= 12 ? 24 : 20;
 }
 
 static const struct ring_node *listed(const struct bars *b, uint32_t i)
@@ -138,30 +129,30 @@ static const struct ring_node *listed(const struct bars *b, uint32_t i)
 	return b->p->row[s->row].node;
 }
 
-static void place_columns(struct bars *b)
+bool bars_fit(struct bars *b, double width)
 {
 	const struct picture *p = b->p;
-	unsigned name = 300, most = b->blocks == 1 ? 1900 : 1300, values = 1 + p->plan + p->circle;
+	unsigned name = 300, values = 1 + p->plan + p->circle;
 	double x;
 
 	for (uint32_t i = 0; i < b->block[0].n + b->block[1].n; i++) {
-		unsigned width = svg_width(listed(b, i)->name, listed(b, i)->name_len);
+		unsigned wide = svg_width(listed(b, i)->name, listed(b, i)->name_len);
 
-		name = width > name ? width : name;
+		name = wide > name ? wide : name;
 	}
-	b->name_width = name < most ? name : most;
+	b->name_width = name < NAME_WIDTH_MAX ? name : NAME_WIDTH_MAX;
 	b->decimals = p->live[IS] <= 100 ? 2 : p->live[IS] <= 1000 ? 3 : p->live[IS] <= 10000 ? 4 : 6;
 	x = NAME_X + b->name_width * TEXT_SIZE / 100.0 + 8;
 	if (p->weighted)
 		b->weight_x = x += p->plan ? 66 : 46;
 	b->bar_x = x + 12;
-	b->bar_width = b->blocks > 1 ? 120 : 220;
-	if (b->blocks == 1 && (p->plan || !p->runs.n))
-		b->bar_width = fmax(b->bar_width, COLUMN_WIDTH - b->bar_x - (1 + p->plan) * (52 + 7 * b->decimals) - p->circle * 54);
-	x = b->bar_x + b->bar_width;
-	for (unsigned i = 0; i < values; i++)
-		b->value_x[i] = x += p->circle && i == values - 1 ? 54 : 52 + 7 * b->decimals;
-	b->block_width = x;
+	b->block_width = x = width;
+	for (unsigned i = values; i-- > 0;) {
+		b->value_x[i] = x;
+		x -= p->circle && i == values - 1 ? DEVIATION_WIDTH : 52 + 7 * b->decimals;
+	}
+	b->bar_width = x - b->bar_x;
+	return b->bar_width >= BAR_WIDTH_MIN;
 }
 
 struct bars *bars_new(const struct picture *p)
@@ -170,22 +161,24 @@ struct bars *bars_new(const struct picture *p)
 
 	b->p = p;
 	make_blocks(b);
-	place_columns(b);
 	return b;
+}
+
+/* Includes the gap below the block.  An empty block is not drawn. */
+static double block_height(const struct bars *b, const struct block *block)
+{
+	return block->n ? TITLE + HEAD + block->n * b->row_height + GAP : 0;
 }
 
 /* Where the rows and the line below them end. */
 static double list_height(const struct bars *b)
 {
-	return TITLE + HEAD + block_rows(b) * b->row_height + (b->left_out ? NOTE : 0);
+	return block_height(b, &b->block[0]) + block_height(b, &b->block[1]) - GAP + (b->left_out ? NOTE : 0);
 }
 
-struct size bars_size(const struct bars *b)
+double bars_height(const struct bars *b)
 {
-	return (struct size){
-		b->blocks * b->block_width + (b->blocks - 1) * GAP,
-		list_height(b) + (b->cut && b->p->circle ? HISTOGRAM_GAP + HISTOGRAM_HEIGHT : 0),
-	};
+	return list_height(b) + (b->cut && b->p->circle ? HISTOGRAM_GAP + HISTOGRAM_HEIGHT : 0);
 }
 
 static void put_rect(FILE *out, double x, double y, double width, double height, const char *look)
@@ -194,7 +187,7 @@ static void put_rect(FILE *out, double x, double y, double width, double height,
 		svg_num(height).s, look);
 }
 
-/* Draws the bar of one time between `top` and `top + height`, with a mark at the fair fraction. */
+/* Draws the bar of one time between `top` and `top + height`, with a mark at the fair share. */
 static void put_bar(FILE *out, const struct bars *b, uint32_t row, enum when t, double top, double height)
 {
 	const struct row *r = &b->p->row[row];
@@ -263,7 +256,7 @@ static void put_values(FILE *out, const struct bars *b, const struct row *r, dou
 	}
 	put_value(out, b->value_x[i++], y, r->weight[IS] || !*state(b, r) ? share_text(b, r, IS).s : state(b, r));
 	if (b->p->circle)
-		put_value(out, b->value_x[i], y, r->weight[IS] ? svg_fixed(picture_ratio(r, IS), 3).s : "\u2013");
+		put_value(out, b->value_x[i], y, r->weight[IS] ? picture_deviation(picture_ratio(r, IS)).s : "\u2013");
 }
 
 static void put_row_title(FILE *out, const struct bars *b, const struct row *r)
@@ -303,20 +296,16 @@ static void put_head(FILE *out, const struct bars *b)
 	fprintf(out, "<g fill='#555' font-size='%d'>\n<text x='%d' y='15'>node</text>", SMALL_TEXT, NAME_X);
 	if (p->weighted)
 		put_value(out, b->weight_x, 15, "weight");
-	fprintf(out, "<path stroke='#1a1a1a' stroke-width='1.6' d='M%s 5v12'/><text x='%s' y='15'>fair",
+	fprintf(out, "<path stroke='#1a1a1a' stroke-width='1.6' d='M%s 5v12'/><text x='%s' y='15'>fair share",
 		svg_num(b->bar_x + 1).s, svg_num(b->bar_x + 7).s);
-	if (p->weighted)
-		fputs(" fraction", out);
-	else if (p->plan && b->blocks == 1)
-		fprintf(out, ": %s before, %s after", svg_percent(1.0 / p->live[WAS]).s, svg_percent(1.0 / p->live[IS]).s);
-	else
-		fprintf(out, ": %s%s", svg_percent(1.0 / p->live[IS]).s, p->plan ? " after" : "");
+	if (!p->weighted && !p->plan)
+		fprintf(out, ": %s", svg_percent(1.0 / p->live[IS]).s);
 	fputs("</text>", out);
 	if (p->plan)
 		put_value(out, b->value_x[i++], 15, "before %");
 	put_value(out, b->value_x[i++], 15, p->plan ? "after %" : p->circle ? "keys %" : "expected %");
 	if (p->circle)
-		put_value(out, b->value_x[i], 15, "\u00f7 fair");
+		put_value(out, b->value_x[i], 15, "vs. fair");
 	fprintf(out, "\n<path stroke='#ccc' d='M0 22.5H%s'/>\n</g>\n", svg_num(b->block_width).s);
 }
 
@@ -334,8 +323,10 @@ static void put_block(FILE *out, const struct bars *b, const struct block *block
 
 void bars_draw(FILE *out, const struct bars *b)
 {
-	for (uint32_t i = 0; i < b->blocks; i++) {
-		fprintf(out, "<g transform='translate(%s 0)'>\n", svg_num(i * (b->block_width + GAP)).s);
+	for (uint32_t i = 0; i < 2; i++) {
+		if (!b->block[i].n)
+			continue;
+		fprintf(out, "<g transform='translate(0 %s)'>\n", svg_num(i * block_height(b, &b->block[0])).s);
 		put_block(out, b, &b->block[i]);
 		fputs("</g>\n", out);
 	}
@@ -344,7 +335,7 @@ void bars_draw(FILE *out, const struct bars *b)
 			b->left_out, b->p->rows);
 	if (b->cut && b->p->circle) {
 		fprintf(out, "<g transform='translate(0 %s)'>\n", svg_num(list_height(b) + HISTOGRAM_GAP).s);
-		histogram_draw(out, b->p, bars_size(b).width);
+		histogram_draw(out, b->p, b->block_width);
 		fputs("</g>\n", out);
 	}
 }

@@ -10,12 +10,10 @@
 #include "cmd/hashring/draw/picture.h"
 
 enum {
-	MARGIN = 28,
+	MARGIN = 24, WIDTH = COLUMN_WIDTH + 2 * MARGIN,
 	SUMMARY_TOP = 64, SUMMARY_LINE = 19,
-	TOP = 112,                      /* below the caption and the summary */
-	DONUT = 2 * DONUT_RADIUS,
-	BARS_X = DONUT + 48,            /* beside the donut */
-	SANKEY_GAP = 28,
+	TOP = 104,                      /* below the caption and the summary */
+	GAP = 28,                       /* between the ring, the bars and the Sankey diagram */
 	SANKEY_SAMPLES_MIN = 32,        /* fewer would single out nodes by chance */
 	CAPTION_SIZE = 18,
 	NOTE_LINE = 18,
@@ -32,9 +30,7 @@ struct page {
 	const struct picture *p;
 	struct bars *bars;
 	struct notes notes;
-	double width, height;
-	double bars_x, bars_width;      /* the Sankey diagram is below the bars, and as wide */
-	double sankey_y, notes_y;
+	double donut_x, bars_x, bars_y, sankey_y, notes_y, height;
 };
 
 static bool has_sankey(const struct picture *p)
@@ -73,17 +69,18 @@ static void put_balance(FILE *out, const struct picture *p)
 	const struct row *worst = &p->row[p->worst];
 
 	if (!p->circle) {
-		fputs("The bars show the fractions that are expected from the weights.", out);
+		fputs("The bars show the shares that are expected from the weights.", out);
 		return;
 	}
-	if (p->min >= 0.9995 && p->max < 1.0005) {
-		fprintf(out, "Each node %s its fair fraction.", p->plan ? "then owns" : "owns");
+	if (p->min >= 1 - RATIO_LEAST && p->max < 1 + RATIO_LEAST) {
+		fprintf(out, "Each node %s its fair share.", p->plan ? "then owns" : "owns");
 		return;
 	}
-	fprintf(out, "Each node %s %s to %s times its fair fraction (highest: ", p->plan ? "then owns" : "owns",
-		svg_fixed(p->min, 3).s, svg_fixed(p->max, 3).s);
+	fputs("The fullest node, ", out);
 	svg_text_within(out, worst->node->name, worst->node->name_len, 1300, worst->telling);
-	fputs(").", out);
+	fprintf(out, ", is %s%s %s its fair share.", p->plan ? "then " : "", picture_distance(p->max).s, picture_direction(p->max));
+	if (p->live[IS] > 1)
+		fprintf(out, " The emptiest is %s %s.", picture_distance(p->min).s, picture_direction(p->min));
 }
 
 __attribute__((format(printf, 2, 3)))
@@ -98,13 +95,20 @@ static void add_note(struct notes *notes, const char *fmt, ...)
 
 static void make_notes(const struct picture *p, struct notes *notes)
 {
-	if (p->plan)
-		add_note(notes, "Pale bars are before the change, and solid bars after it.");
-	add_note(notes, "A node\u2019s fair fraction is its weight divided by the total weight.");
 	if (p->plan && p->runs.n)
 		add_note(notes, "The inner ring is before the change, and the outer ring after it. Hatched arcs change their owner.");
+	else if (p->runs.n)
+		add_note(notes, "A key belongs to the node whose arc contains the key\u2019s %s.", p->table ? "slot" : "hash");
 	if (p->ticks)
-		add_note(notes, "The marks around the ring are its points.");
+		add_note(notes, "Each mark around the ring is a point (virtual node).");
+	if (p->plan)
+		add_note(notes, "Pale bars are before the change, and solid bars after it.");
+	if (p->weighted)
+		add_note(notes, "A node\u2019s fair share is its weight divided by the total weight.");
+	else if (p->plan)
+		add_note(notes, "The fair share is the same for all nodes.");
+	if (p->plan)
+		add_note(notes, "The ideal is what a perfectly even layout would move.");
 	if (p->excess > 0)
 		add_note(notes, "Excess keys move between nodes that did not change.");
 	if (p->plan)
@@ -116,14 +120,13 @@ static void make_notes(const struct picture *p, struct notes *notes)
 /* Puts the notes, the first line at y (out may be NULL), and returns how many lines they are. */
 static unsigned put_notes(FILE *out, const struct page *page, double y)
 {
-	const double room = page->width - 2 * MARGIN;
 	unsigned lines = 0;
-	double x = room;
+	double x = COLUMN_WIDTH;
 
 	for (unsigned i = 0; i < page->notes.n; i++) {
 		const char *text = page->notes.text[i];
 		double width = (svg_width(text, strlen(text)) + svg_width(" ", 1)) * SMALL_TEXT / 100.0;
-		bool begins = x + width > room;
+		bool begins = x + width > COLUMN_WIDTH;
 
 		if (out && begins)
 			fprintf(out, "%s<text y='%s'>", lines ? "</text>\n" : "", svg_num(y + lines * NOTE_LINE).s);
@@ -132,7 +135,7 @@ static unsigned put_notes(FILE *out, const struct page *page, double y)
 		lines += begins;
 		x = begins ? width : x + width;
 	}
-	if (out)
+	if (out && lines)
 		fputs("</text>\n", out);
 	return lines;
 }
@@ -148,10 +151,10 @@ static void put_head(FILE *out, const struct page *page, const char *caption)
 {
 	size_t len = strlen(caption);
 
-	fprintf(out, "<svg xmlns='http://www.w3.org/2000/svg' width='%s' height='%s' viewBox='0 0 %s %s' role='img' "
+	fprintf(out, "<svg xmlns='http://www.w3.org/2000/svg' width='%d' height='%s' viewBox='0 0 %d %s' role='img' "
 		"font-family=\"'Segoe UI','Helvetica Neue',Helvetica,Arial,'DejaVu Sans',sans-serif\" font-size='%d' "
-		"fill='#1a1a1a' style='font-variant-numeric:tabular-nums'>\n<title>", svg_num(page->width).s,
-		svg_num(page->height).s, svg_num(page->width).s, svg_num(page->height).s, TEXT_SIZE);
+		"fill='#1a1a1a' style='font-variant-numeric:tabular-nums'>\n<title>", WIDTH,
+		svg_num(page->height).s, WIDTH, svg_num(page->height).s, TEXT_SIZE);
 	svg_text(out, caption, len);
 	fputs("</title>\n<desc>", out);
 	put_change(out, page->p);
@@ -165,29 +168,33 @@ static void put_head(FILE *out, const struct page *page, const char *caption)
 		      "patternTransform='rotate(45)'><path d='M1 0V6' stroke='#fff' stroke-width='2'/>"
 		      "<path d='M2.4 0V6' stroke='#1a1a1a' stroke-width='0.8'/></pattern></defs>\n", out);
 	fputs("<rect width='100%' height='100%' fill='#fcfcfa'/>\n", out);
-	fprintf(out, "<text x='%d' y='42' font-size='%d' font-weight='600'>", MARGIN, CAPTION_SIZE);
-	/* 112: bold is broader */
-	svg_text_within(out, caption, len, (unsigned)((page->width - 2 * MARGIN) * 100 * 100 / 112 / CAPTION_SIZE), 0);
-	fprintf(out, "</text>\n<text x='%d' y='%d'>", MARGIN, SUMMARY_TOP);
+	fprintf(out, "<text x='%d' y='42' font-size='%d' font-weight='600'>Placement of keys with the layout \u201c", MARGIN, CAPTION_SIZE);
+	svg_text(out, caption, len);
+	fprintf(out, "\u201d</text>\n<text x='%d' y='%d'>", MARGIN, SUMMARY_TOP);
 	put_change(out, page->p);
 	fprintf(out, "</text>\n<text x='%d' y='%d'>", MARGIN, SUMMARY_TOP + SUMMARY_LINE);
 	put_balance(out, page->p);
 	fputs("</text>\n", out);
 }
 
-static void set_size(struct page *page)
+/* The bars stand beside the ring if they fit there, and otherwise below it. */
+static void place_parts(struct page *page)
 {
 	const struct picture *p = page->p;
-	struct size bars = bars_size(page->bars);
-	double bottom = TOP + bars.height;
+	double y = TOP + (p->runs.n ? DONUT_HEIGHT + GAP : 0);
 
-	page->bars_x = MARGIN + (p->runs.n ? BARS_X : 0);
-	page->bars_width = fmax(bars.width, p->runs.n && !p->plan ? 0 : COLUMN_WIDTH);
-	page->width = page->bars_x + page->bars_width + MARGIN;
-	page->sankey_y = bottom + SANKEY_GAP;
-	if (has_sankey(p))
-		bottom = page->sankey_y + sankey_height(p);
-	page->notes_y = fmax(bottom, p->runs.n ? TOP + DONUT : 0) + 24;
+	if (p->runs.n && bars_fit(page->bars, COLUMN_WIDTH - DONUT_WIDTH - GAP)) {
+		page->donut_x = MARGIN + DONUT_WIDTH / 2.0;
+		page->bars_x = MARGIN + DONUT_WIDTH + GAP;
+		page->bars_y = TOP + fmax(0, DONUT_HEIGHT - bars_height(page->bars)) / 2;
+	} else {
+		(void)bars_fit(page->bars, COLUMN_WIDTH);
+		page->donut_x = WIDTH / 2.0;
+		page->bars_x = MARGIN;
+		page->bars_y = y;
+	}
+	page->sankey_y = fmax(y, page->bars_y + bars_height(page->bars) + GAP);
+	page->notes_y = page->sankey_y + (has_sankey(p) ? sankey_height(p) + GAP : 0) - 8;
 	page->height = page->notes_y + put_notes(NULL, page, 0) * NOTE_LINE + MARGIN - 6;
 }
 
@@ -197,16 +204,16 @@ static void put_page(FILE *out, const struct page *page)
 
 	put_head(out, page, p->of->caption);
 	if (p->runs.n) {
-		fprintf(out, "<g transform='translate(%d %d)'>\n", MARGIN + DONUT_RADIUS, TOP + DONUT_RADIUS);
+		fprintf(out, "<g transform='translate(%s %d)'>\n", svg_num(page->donut_x).s, TOP + DONUT_ABOVE);
 		donut_draw(out, p);
 		fputs("</g>\n", out);
 	}
-	fprintf(out, "<g transform='translate(%s %d)'>\n", svg_num(page->bars_x).s, TOP);
+	fprintf(out, "<g transform='translate(%s %s)'>\n", svg_num(page->bars_x).s, svg_num(page->bars_y).s);
 	bars_draw(out, page->bars);
 	fputs("</g>\n", out);
 	if (has_sankey(p)) {
-		fprintf(out, "<g transform='translate(%s %s)'>\n", svg_num(page->bars_x).s, svg_num(page->sankey_y).s);
-		sankey_draw(out, p, page->bars_width);
+		fprintf(out, "<g transform='translate(%d %s)'>\n", MARGIN, svg_num(page->sankey_y).s);
+		sankey_draw(out, p, COLUMN_WIDTH);
 		fputs("</g>\n", out);
 	}
 	put_foot(out, page);
@@ -221,7 +228,7 @@ void draw_circle(FILE *out, const struct draw_circle *of)
 	picture_init(&p, of);
 	page.bars = bars_new(&p);
 	make_notes(&p, &page.notes);
-	set_size(&page);
+	place_parts(&page);
 	put_page(out, &page);
 	free(page.bars);
 	picture_release(&p);

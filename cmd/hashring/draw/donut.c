@@ -143,18 +143,15 @@ static void put_labels(FILE *out, const struct picture *p, enum when t, const st
 	fputs("</g>\n", out);
 }
 
-/* The one number. */
+/* The one number, between two lines that explain it. */
 static void put_centre(FILE *out, const struct picture *p)
 {
-	const struct row *worst = &p->row[p->worst];
-
-	fprintf(out, "<g text-anchor='middle' fill='#555'>\n<text y='-24'>%s</text>\n"
-		"<text y='12' font-size='32' font-weight='600' fill='#1a1a1a'>%s</text>\n<text y='34'>",
-		p->plan ? "keys that move" : "highest \u00f7 fair", p->plan ? svg_percent(p->moved).s : svg_fixed(p->max, 3).s);
+	fprintf(out, "<g text-anchor='middle' fill='#555'>\n<text y='-26'>%s</text>\n"
+		"<text y='10' font-size='32' font-weight='600' fill='#1a1a1a'>", p->plan ? "keys that move:" : "fullest node:");
 	if (p->plan)
-		fprintf(out, "ideal: %s", svg_percent(p->moved_ideal).s);
+		fprintf(out, "%s</text>\n<text y='32'>ideal: %s", svg_percent(p->moved).s, svg_percent(p->moved_ideal).s);
 	else
-		svg_text_within(out, worst->node->name, worst->node->name_len, 1150, worst->telling);
+		fprintf(out, "%s</text>\n<text y='32'>%s its fair share", picture_distance(p->max).s, picture_direction(p->max));
 	fputs("</text>\n</g>\n", out);
 }
 

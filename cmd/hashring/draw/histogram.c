@@ -13,7 +13,6 @@ enum {
 struct histogram {
 	double from, width;             /* of a bin */
 	uint32_t bins, count[BINS + 1], most;
-	unsigned decimals;              /* of a limit */
 	double step;                    /* a bin's width in the picture */
 };
 
@@ -28,7 +27,6 @@ static struct histogram count_ratios(const struct picture *p)
 			h.width = widths[i];
 	if (h.width <= 0)
 		h.width = ceil((p->max - p->min) / (BINS - 1));
-	h.decimals = h.width < 0.0095 ? 3 : h.width < 0.095 ? 2 : 1;
 	h.from = 1 + floor((p->min - 1) / h.width + 1e-9) * h.width;
 	for (uint32_t i = 0; i < p->rows; i++) {
 		double at = (picture_ratio(&p->row[i], IS) - h.from) / h.width + 1e-9;
@@ -52,7 +50,7 @@ static void put_column(FILE *out, const struct histogram *h, uint32_t i)
 		return;
 	fprintf(out, "<rect x='%s' y='%s' width='%s' height='%s' fill='#8a8a86'><title>%s to %s: %u nodes</title></rect>\n",
 		svg_num(i * h->step + 0.5).s, svg_num(FLOOR - height).s, svg_num(h->step - 1).s, svg_num(height).s,
-		svg_fixed(from, h->decimals).s, svg_fixed(from + h->width, h->decimals).s, h->count[i]);
+		picture_deviation(from).s, picture_deviation(from + h->width).s, h->count[i]);
 	if (h->step >= (h->most < 10000 ? LABEL_WIDTH : LONG_LABEL_WIDTH) && h->most < 1000000)
 		fprintf(out, "<text x='%s' y='%s' text-anchor='middle'>%u</text>\n", svg_num((i + 0.5) * h->step).s,
 			svg_num(FLOOR - height - 4).s, h->count[i]);
@@ -66,10 +64,10 @@ static void put_axis(FILE *out, const struct histogram *h)
 	fprintf(out, "<path stroke='#ccc' d='M0 %dH%s'/>\n<path stroke='#1a1a1a' stroke-width='1.6' d='M%s %dV%d'/>\n",
 		FLOOR, svg_num(width).s, svg_num(one).s, TOP - 18, FLOOR + 4);
 	fprintf(out, "<text y='%d'>%s</text>\n<text x='%s' y='%d' text-anchor='end'>%s</text>\n", FLOOR + 16,
-		svg_fixed(h->from, h->decimals).s, svg_num(width).s, FLOOR + 16,
-		svg_fixed(h->from + h->bins * h->width, h->decimals).s);
-	if (one > 60 && one < width - 60)
-		fprintf(out, "<text x='%s' y='%d' text-anchor='middle'>1 = fair</text>\n", svg_num(one).s, FLOOR + 16);
+		picture_deviation(h->from).s, svg_num(width).s, FLOOR + 16,
+		picture_deviation(h->from + h->bins * h->width).s);
+	if (one > 90 && one < width - 90)
+		fprintf(out, "<text x='%s' y='%d' text-anchor='middle'>fair share</text>\n", svg_num(one).s, FLOOR + 16);
 }
 
 void histogram_draw(FILE *out, const struct picture *p, double width)
@@ -77,7 +75,7 @@ void histogram_draw(FILE *out, const struct picture *p, double width)
 	struct histogram h = count_ratios(p);
 
 	h.step = fmin(width / h.bins, BIN_WIDTH_MAX);
-	fprintf(out, "<text y='10' font-weight='600'>Distribution of fraction \u00f7 fair fraction over all %u nodes%s</text>\n"
+	fprintf(out, "<text y='10' font-weight='600'>All %u nodes%s, by distance from their fair share</text>\n"
 		"<g fill='#555' font-size='%d'>\n", p->live[IS], p->plan ? " after the change" : "", SMALL_TEXT);
 	for (uint32_t i = 0; i < h.bins; i++)
 		put_column(out, &h, i);

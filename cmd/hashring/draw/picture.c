@@ -18,6 +18,29 @@ struct svg_num picture_percent(double fraction)
 	return svg_percent(fraction);
 }
 
+struct svg_num picture_distance(double ratio)
+{
+	const double percent = 100 * fabs(ratio - 1);
+	struct svg_num text;
+
+	snprintf(text.s, sizeof text.s, "%.22s %%", svg_fixed(percent, percent < 100 ? 1 : 0).s);
+	return text;
+}
+
+const char *picture_direction(double ratio)
+{
+	return ratio > 1 - RATIO_LEAST ? "above" : "below";
+}
+
+struct svg_num picture_deviation(double ratio)
+{
+	const char *sign = ratio > 1 ? "+" : "\u2212";
+	struct svg_num text;
+
+	snprintf(text.s, sizeof text.s, "%s%.24s", fabs(ratio - 1) < RATIO_LEAST ? "" : sign, picture_distance(ratio).s);
+	return text;
+}
+
 static double weight_of(const struct draw_fleet *f)
 {
 	double sum = 0;

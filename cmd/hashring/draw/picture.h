@@ -13,8 +13,8 @@ enum {
 	PARTIES_MAX = 12,               /* on each side of the Sankey diagram */
 	TICKS_MAX = 192,                /* more points than these are not marked one by one */
 
-	COLUMN_WIDTH = 664,             /* the least width of the bars and the Sankey diagram */
-	TEXT_SIZE = 13, SMALL_TEXT = 11,
+	COLUMN_WIDTH = 782,             /* with the margins, 830 pixels: GitHub scales a wider image down */
+	TEXT_SIZE = 13, SMALL_TEXT = 12,
 };
 
 enum when { WAS, IS };
@@ -95,6 +95,11 @@ static inline bool picture_is_unowned(const struct row *r, enum when t)
 /* Formats a fraction like svg_percent, but does not round a positive one to 0. */
 #define PERCENT_LEAST 1e-5
 struct svg_num picture_percent(double fraction);
+/* How far a ratio is from 1.  For 1.056, these return "5.6 %", "above" and "+5.6 %". */
+#define RATIO_LEAST 0.0005
+struct svg_num picture_distance(double ratio);
+const char *picture_direction(double ratio);
+struct svg_num picture_deviation(double ratio);
 
 /* runs.c: fills what the picture has of the circle. */
 void picture_scan(struct picture *);
@@ -114,8 +119,8 @@ struct colour colour_pale(uint32_t row);        /* the same in the background */
 struct colour colour_on(uint32_t row);          /* of text on it */
 enum { COLOURS = 36 };                          /* then they repeat */
 
-/* donut.c: the ring around the origin; radius at most DONUT_RADIUS with all its marks */
-enum { DONUT_RADIUS = 196 };
+/* donut.c: the ring around the origin, with all its marks */
+enum { DONUT_WIDTH = 360, DONUT_ABOVE = 196, DONUT_HEIGHT = DONUT_ABOVE + DONUT_WIDTH / 2 };
 void donut_draw(FILE *, const struct picture *);
 
 /* sankey.c: needs a plan in which keys move; its corner is at the origin */
@@ -143,11 +148,10 @@ double piece_label_width(const struct picture *, const struct piece *);
 
 /* bars.c */
 struct bars;
-struct size {
-	double width, height;
-};
 struct bars *bars_new(const struct picture *);  /* the caller frees it */
-struct size bars_size(const struct bars *);
+/* Sets the width.  Returns false if that leaves too little room for the bars, which COLUMN_WIDTH never does. */
+bool bars_fit(struct bars *, double width);
+double bars_height(const struct bars *);
 void bars_draw(FILE *, const struct bars *);     /* its corner at the origin */
 
 /* histogram.c: in so much width, its corner at the origin */

@@ -11,6 +11,7 @@
 enum {
 	HEAD = 50,                      /* the heading and the column titles */
 	MOVED_HEIGHT = 150,             /* the thickness of all bands together */
+	ONLY_BAND_HEIGHT = 32,
 	PARTY_HEIGHT_MIN = 14, PARTY_GAP = 6,
 	BAR = 12, FRACTION = 62, LABEL_GAP = 8,
 	NAME_WIDTH_MAX = 1300,          /* in hundredths of an em */
@@ -24,7 +25,7 @@ struct column {
 
 static double thickness(const struct picture *p, double fraction)
 {
-	return fraction / p->moved * MOVED_HEIGHT;
+	return fraction / p->moved * (p->side[WAS].n == 1 && p->side[IS].n == 1 ? ONLY_BAND_HEIGHT : MOVED_HEIGHT);
 }
 
 static struct column stack(const struct picture *p, enum when t)

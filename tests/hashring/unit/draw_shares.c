@@ -74,7 +74,7 @@ static void a_ring_of_many_arcs_is_not_drawn(void **state)
 	build(&two, "ring", 0, NULL);
 	svg = draw(false, "");
 	assert_null(strstr(svg, "hash 0"));
-	assert_non_null(strstr(svg, "Fraction of the keys per node"));
+	assert_non_null(strstr(svg, "Share of the keys per node"));
 	free(svg);
 	release(&two);
 }
