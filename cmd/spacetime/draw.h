@@ -6,12 +6,13 @@
 #include "cmd/spacetime/sheet.h"
 
 enum { BRACKETS_MAX = 12 };             /* of a client, beside each other */
+enum { CLIENT_ROOM = 60 };              /* beyond the last lane, for the labels of its requests */
 
 /* What the legend explains: what there is in the picture. */
 enum sign {
 	SIGN_NONE,
 	SIGN_DELIVERED, SIGN_ANSWER, SIGN_LOST, SIGN_DUPLICATED, SIGN_CORRUPTED, SIGN_HEARTBEAT, SIGN_LEADS, SIGN_CRASH,
-	SIGN_PAUSED, SIGN_CUT, SIGN_ALONE, SIGN_LINK, SIGN_OPERATION,
+	SIGN_START, SIGN_PAUSED, SIGN_CUT, SIGN_ALONE, SIGN_LINK, SIGN_OPERATION,
 	SIGN_FLUSH, SIGN_FLUSH_FAILED, SIGN_FLUSH_INTERRUPTED, SIGN_TRIGGER, SIGN_BREAK, SIGNS,
 };
 

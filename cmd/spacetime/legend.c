@@ -15,8 +15,8 @@ static const struct { const char *text, *sample; } signs[SIGNS] = {
 			     "<path class='head' d='M23 3L30 6L23 9'/>" },
 	[SIGN_HEARTBEAT] = { "heartbeat", "<path class='m hb' d='M0 6L26 6'/><path class='head hb' d='M25 4L30 6L25 8'/>" },
 	[SIGN_LEADS] = { "leader", "<path class='lead' d='M0 6L30 6'/>" },
-	[SIGN_CRASH] = { "crash or exit, and restart", "<path class='life' d='M0 6L9 6M26 6L30 6'/>"
-			 "<path class='death' d='M4 1L14 11M14 1L4 11'/><path class='birth' d='M26 0L26 12'/>" },
+	[SIGN_CRASH] = { "crash or exit", "<path class='life' d='M0 6L24 6'/><path class='death' d='M19 1L29 11M29 1L19 11'/>" },
+	[SIGN_START] = { "start or restart", "<path class='life' d='M6 6L30 6'/><path class='birth' d='M6 0L6 12'/>" },
 	[SIGN_PAUSED] = { "paused", "<rect class='paused' x='0' y='1' width='30' height='10'/>" },
 	[SIGN_CUT] = { "partition, one hatching per group", "<rect class='cut0' width='15' height='12'/>"
 		       "<rect class='cut1' x='15' width='15' height='12'/>" },
@@ -35,7 +35,7 @@ static const struct { const char *text, *sample; } signs[SIGNS] = {
 static void find_in_message(struct page *p, const struct message *m)
 {
 	p->sign[SIGN_DUPLICATED] |= m->copies > 1;
-	p->sign[SIGN_HEARTBEAT] |= m->plain && !page_folds(p, m);
+	p->sign[SIGN_HEARTBEAT] |= m->plain;
 	for (unsigned k = 0; k < m->copies; k++) {
 		p->sign[SIGN_LOST] |= m->copy[k].fate == LOST;
 		p->sign[SIGN_CORRUPTED] |= m->copy[k].corrupt;
@@ -48,13 +48,16 @@ void legend_find(struct page *p)
 	static const enum sign of_span[SPAN_KINDS] = {
 		[SPAN_LEAD] = SIGN_LEADS, [SPAN_PAUSE] = SIGN_PAUSED, [SPAN_CUT] = SIGN_CUT, [SPAN_LINK] = SIGN_LINK,
 		[SPAN_ALONE] = SIGN_ALONE, [SPAN_OPERATION] = SIGN_OPERATION, [SPAN_DEATH] = SIGN_CRASH,
-		[SPAN_TRIGGER] = SIGN_TRIGGER,
+		[SPAN_START] = SIGN_START, [SPAN_TRIGGER] = SIGN_TRIGGER,
 	};
 
 	for (size_t i = 0; i < p->s->messages; i++)
-		find_in_message(p, p->s->message[i]);
+		if (!page_folds(p, p->s->message[i]))
+			find_in_message(p, p->s->message[i]);
+	/* A start before the first message has no label, and no mark. */
 	for (size_t i = 0; i < p->s->spans; i++)
-		p->sign[of_span[p->s->span[i].kind]] |= page_shows(p, &p->s->span[i]);
+		if (p->s->span[i].kind != SPAN_START || *p->s->span[i].label)
+			p->sign[of_span[p->s->span[i].kind]] |= page_shows(p, &p->s->span[i]);
 	flushes_find_signs(p);
 	for (size_t i = 0; i < p->time.n; i++)
 		p->sign[SIGN_BREAK] |= p->time.stretch[i].broken;

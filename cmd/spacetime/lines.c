@@ -30,10 +30,10 @@ static void label_beside(struct page *p, const char *label, const char *class, d
 	struct point at[14];
 
 	for (int i = 0; i < 14; i++) {
-		int row = i / 2, side = (i % 2 ? -1 : 1) * (away < 0 ? -1 : 1);
+		int row = i / 2, shift = row / 3 * 24, side = (i % 2 ? -1 : 1) * (away < 0 ? -1 : 1);
 		double aside = fabs(away) + (p->sheet.across ? 4 + row % 3 * 12 : w);
 
-		at[i] = sheet_point(&p->sheet, u + side * aside, v + (p->sheet.across ? w + row / 3 * 24 : row * 12));
+		at[i] = sheet_point(&p->sheet, u + side * aside, v + (p->sheet.across ? w + shift : row * 12));
 	}
 	sheet_text_somewhere(&p->sheet, &t, at, 14);
 }
@@ -316,6 +316,8 @@ static void label_operation(struct page *p, const struct span *span)
 
 	t.anchor = p->sheet.across ? ANCHOR_MIDDLE : ANCHOR_START;
 	t.most = p->sheet.across ? 0 : lane->width - 18;
+	if (t.most && lane->rank == p->s->lanes - 1)
+		t.most = fmax(t.most, p->u_end + CLIENT_ROOM + 14 - u);
 	if (key_end && t.most)
 		text_keep_start(&t, key_end);
 	for (int row = 0; row < 3; row++)

@@ -9,8 +9,9 @@
 enum {
 	MARGIN = 24, TITLE_SIZE = 18, WIDTH_MIN = 760,
 	PITCH_MIN = 128, PITCH_MAX = 200, PITCH_ALL = 1080,     /* down: all lines share PITCH_ALL, within the other two */
+	FEW_LANES = 5, PITCH_FEW = 715,         /* these share less, so that labels have 10 pixels in a column of 830 */
 	PITCH_ACROSS = 112, PITCH_TIGHT = 48,   /* with --pixels, the nodes share PITCH_ALL down to PITCH_TIGHT */
-	AXIS_DOWN = 88, AXIS_ACROSS = 44, NAMES = 40, CLIENT_ROOM = 60,
+	AXIS_DOWN = 88, AXIS_ACROSS = 44, NAMES = 40,
 	NOTES_MAX = 4 + SPACETIME_SPOTS_MAX, NOTE_BYTES = 320, NOTE_PX = 17,
 	FRAME_PX = 340,                         /* the most that title, four notes, legend and names need */
 };
@@ -169,7 +170,7 @@ static bool before(const struct lane *a, const struct lane *b)
 /* Nodes as the header has them, then clients as they come; or as the list of names says. */
 static void set_lanes(struct page *p, struct spacetime *s)
 {
-	double share = fmin(PITCH_MAX, (double)PITCH_ALL / fmax(s->lanes, 1));
+	double share = fmin(PITCH_MAX, (s->lanes <= FEW_LANES ? PITCH_FEW : PITCH_ALL) / fmax(s->lanes, 1));
 	double wide = s->o.across ? PITCH_ACROSS : fmax(PITCH_MIN, share);
 
 	p->pitch = s->o.pixels ? fmax(PITCH_TIGHT, share) : wide;

@@ -16,7 +16,7 @@ struct point { double x, y; };
 /* A rectangle, turned by an angle whose cosine and sine are given. */
 struct box { struct point centre; double width, height, cos, sin; };
 
-enum { LABEL_SIZE = 10, TICK_SIZE = 11, NAME_SIZE = 13 };
+enum { LABEL_SIZE = 11, TICK_SIZE = 11, NAME_SIZE = 13 };
 
 /* The places that are taken.  All zero is an empty set, for time that runs down. */
 struct places {

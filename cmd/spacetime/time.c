@@ -10,10 +10,10 @@
 #include "lib/core/kit/sort.h"
 
 enum {
-	APART_PX = 22,                  /* from one moment to the next, in the mean */
+	APART_PX = 26,                  /* from one moment to the next, in the mean */
 	APART_MANY_PX = 12,             /* ... of those beyond MANY */
 	MANY = 120,
-	LONG_PX = 100,                  /* what is longer is shortened */
+	LONG_PX = 118,                  /* what is longer is shortened */
 	LINEAR_PX_MAX = 30000,
 	LENGTH_MIN = 120,
 	HALVINGS = 200,

@@ -241,6 +241,14 @@ static void write_time(const struct film *f, uint64_t at_ns)
 	film_text(f, "muted left", 0, 24, TIME_WIDTH, time);
 }
 
+/* A long sentence gets smaller letters before it is cut. */
+static void write_sentence(const struct film *f, double y, const char *sentence)
+{
+	const double room = line_width(f) - TIME_WIDTH;
+
+	film_text(f, film_text_width("large", sentence) > room ? "left" : "large left", TIME_WIDTH, y, room, sentence);
+}
+
 /* A second sentence gets its own line. */
 static void write_caption(const struct film *f, const char *caption)
 {
@@ -248,9 +256,9 @@ static void write_caption(const struct film *f, const char *caption)
 
 	if (stop)
 		stop[1] = '\0';
-	film_text(f, "large left", TIME_WIDTH, 24, line_width(f) - TIME_WIDTH, first);
+	write_sentence(f, 24, first);
 	if (stop)
-		film_text(f, "large left", TIME_WIDTH, 45, line_width(f) - TIME_WIDTH, stop + 2);
+		write_sentence(f, 45, stop + 2);
 	free(first);
 }
 

@@ -7,6 +7,7 @@ enum {
 	RADIUS_MIN = 160,
 	NODE_PITCH = 180,               /* along the circle */
 	MARGIN = 64,
+	SIDE_MARGIN = LAYOUT_NODE_RADIUS + 10,
 	CLIENT_PITCH = 104,
 	CLIENT_ROW_HEIGHT = 56,
 	CLIENT_RADIUS = 18,
@@ -39,7 +40,7 @@ static void place_nodes(struct layout *l, struct scene *s)
 	double radius = fmax(RADIUS_MIN, l->node_count * NODE_PITCH / (2 * M_PI));
 	double first_angle = l->node_count == 2 ? -M_PI / 2 : 0;
 
-	l->width = round(2 * (radius + MARGIN));
+	l->width = round(2 * (radius + SIDE_MARGIN));
 	l->height = 2 * MARGIN;
 	for (int i = 0; i < l->node_count; i++) {
 		struct process *node = &s->process[l->node[i]];
