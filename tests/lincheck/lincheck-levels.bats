@@ -230,14 +230,15 @@ named() {
 
 # Where they are drawn another way since: look at the page, light and dark, and put it there.
 @test "the page of these nine is what --svg draws" {
-	local n row width=720 height=440
+	local n y=0
 
+	for n in {1..9}; do
+		sed "1s/^<svg /<svg y='$y' /" "$BATS_FILE_TMPDIR/$n.svg"
+		y=$((y + $(sed -E "s/.* height='([0-9]+).*/\1/; q" "$BATS_FILE_TMPDIR/$n.svg")))
+	done >column
 	{
-		echo "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 $((3 * width)) $((3 * height))'>"
-		for n in {1..9}; do
-			row=$(((n - 1) / 3))
-			sed "1s/^<svg /<svg x='$(((n - 1) % 3 * width))' y='$((row * height))' /" "$BATS_FILE_TMPDIR/$n.svg"
-		done
+		echo "<svg xmlns='http://www.w3.org/2000/svg' width='720' height='$y' viewBox='0 0 720 $y'>"
+		cat column
 		echo '</svg>'
 	} >anomalies.svg
 	cmp anomalies.svg "$BATS_TEST_DIRNAME/../../man/guide/anomalies.svg"
