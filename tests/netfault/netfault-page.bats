@@ -43,7 +43,7 @@ store() {
 	run -0 store
 	inspect run
 	assert_equal "$(jq -r .verdict seen)" "${lines[0]}"
-	assert_equal "$(jq -c '[.images, .lines, (.faults | unique)]' seen)" '[[true],4,["pause n0, 0.200 s to 0.300 s"]]'
+	assert_equal "$(jq -c '[.images, .lines, (.faults | unique)]' seen)" '[[true],3,["pause n0, 0.200 s to 0.300 s"]]'
 	run -0 bash -c "$(jq -r .command seen)"
 	cmp run/trace lin-kv/trace
 }
@@ -60,7 +60,7 @@ store() {
 @test "a dead node's markup, control bytes and invalid UTF-8 stay text" {
 	DIE=100 LAST=$hostile$'\e[2J\x01\xff\xc3 end' run -1 store
 	inspect run
-	assert_equal "$(jq -c .images seen)" '[true]'
+	assert_equal "$(jq -c .images seen)" '[true,true]'
 	run jq -r .verdict seen
 	assert_output --partial "$hostile"$'\xef\xbf\xbd[2J\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd end'
 }

@@ -241,6 +241,42 @@ callouts() {
 	refute grep -q "<rect class='fault" ends/index.html
 }
 
+# parts DIRECTORY: prints the parts of index.html in their order.
+parts() {
+	grep -oE "<h1|id='(causes|rows|command|chart)'|<img alt='[^']*'" "$1/index.html" | sed "s/^<h1/verdict/; s/.*='//; s/'//" | paste -s -d ,
+}
+
+# legend DIRECTORY: prints the text of the chart's legend.
+legend() {
+	sed -n "/id='legend'/{s/<[^>]*>//g; s/^ //; s/  */ /g; p}" "$1/index.html"
+}
+
+@test "index.html starts with the verdict, the faults and a diagram of the failure" {
+	echo '{"at":"200ms","type":"pause","node":"n0","for":"100ms"}' >plan
+	FORGET=100 run -1 store --seeds 1-1 --shrink 0s --plan plan --keep found
+	assert_equal "$(parts found)" 'verdict,causes,The contradiction,rows,command,chart,Messages around the failure'
+	grep -q "id='causes'>  faults .*pause n0" found/index.html
+	assert_equal "$(grep -c '  faults  ' found/index.html)" 1
+
+	DIE=100 LAST=x run -1 store --seed 1 --keep dead
+	assert_regex "$(parts dead)" '^verdict,causes,The failure,rows,command,'
+	sed -i s/n0/n1/ plan
+	run -1 netfault --lockstep --seed 1 --plan plan --until 1s --keep judged --judge false -n 1 -- raft-node --quiet </dev/null
+	assert_regex "$(parts judged)" '^verdict,causes,The last fault,rows,command,'
+}
+
+@test "the legends in index.html name only what the run has" {
+	echo '{"at":"200ms","type":"pause","node":"n0","for":"100ms"}' >plan
+	FORGET=100 run -1 store --seed 1 --plan plan --keep paused
+	assert_equal "$(legend paused)" 'served median p99 paused Point at a shaded area to see its fault. The dotted line marks the failure.'
+	run -0 store --seed 1 --keep calm
+	assert_equal "$(legend calm)" 'served median p99 '
+
+	DIE=100 LAST=x run -1 store --seed 1 --keep dead
+	grep -q '>crash or exit<' dead/picture.svg
+	refute grep -q 'restart<' dead/picture.svg
+}
+
 @test "without a trace, the chart spans the history" {
 	run -0 netfault --workload lin-kv:ops=20 --trace /dev/null --keep run -n 1 -- perl "$fixtures/nodes/forgets.pl" </dev/null
 	last_tick=$(sed -n "s/.*text-anchor='middle'>\([0-9.]*\) s<.*/\1/p" run/index.html | tail -n 1)

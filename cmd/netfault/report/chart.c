@@ -62,9 +62,20 @@ static double round_step(double step)
 	return power * (step <= power ? 1 : step <= 2 * power ? 2 : step <= 5 * power ? 5 : 10);
 }
 
+/* A run without errors has no line of errors, and one that served nothing has no other line. */
+static bool has_line(const struct chart *c, int column)
+{
+	for (size_t i = 0; i < c->points; i++)
+		if (c->value[i][column == ERRORS ? ERRORS : SERVED] > 0)
+			return true;
+	return false;
+}
+
 /* An interval without a value interrupts the line. A small circle, which the stroke fills, shows each value. */
 static void put_line(const struct chart *c, int column, double low, double high)
 {
+	if (!has_line(c, column))
+		return;
 	fprintf(c->out, "<path class='line column%d' d='", column);
 	for (size_t i = 0; i < c->points; i++)
 		if (!isnan(c->value[i][column]))
@@ -116,6 +127,37 @@ static void put_panel(const struct chart *c, const struct report *r, int one, in
 	fputs("</g>\n", c->out);
 }
 
+/* Names only what the chart shows. */
+static void put_legend(const struct chart *c, const struct report *r)
+{
+	static const char *const column_name[COLUMNS] = {
+		[SERVED] = "served", [MEDIAN] = "median", [P99] = "p99", [ERRORS] = "failed or unknown",
+	};
+	static const char *const fault_name[BAND_KINDS] = {
+		[BAND_PARTITION] = "partition", [BAND_LINK] = "link fault", [BAND_DOWN] = "node down", [BAND_PAUSE] = "paused",
+		[BAND_SKEW] = "clock skew", [BAND_DISK] = "disk fault",
+	};
+	bool occurs[BAND_KINDS] = { false };
+
+	fputs("<p id='legend'>", c->out);
+	for (int column = 0; column < COLUMNS; column++)
+		if (has_line(c, column))
+			fprintf(c->out, "<i class='column%d'></i> %s ", column, column_name[column]);
+	for (size_t i = 0; i < r->bands.count; i++)
+		occurs[r->bands.band[i].kind] = true;
+	for (int kind = 0; kind < BAND_KINDS; kind++)
+		if (occurs[kind])
+			fprintf(c->out, "<i class='fault %s'></i> %s ", band_kind_name[kind], fault_name[kind]);
+	fputs("<br>", c->out);
+	if (r->bands.count)
+		fputs("Point at a shaded area to see its fault. ", c->out);
+	if (occurs[BAND_DOWN])
+		fputs("A grey line marks a crash. ", c->out);
+	if (r->at_ns)
+		fputs("The dotted line marks the failure.", c->out);
+	fputs("</p>\n", c->out);
+}
+
 void report_chart(const struct report *r, uint64_t history_bytes, FILE *page)
 {
 	struct chart c = { .out = page, .end_s = fmax((double)r->bands.end_ns / 1e9, 1e-3) };
@@ -127,4 +169,5 @@ void report_chart(const struct report *r, uint64_t history_bytes, FILE *page)
 	put_panel(&c, r, SERVED, ERRORS);
 	put_panel(&c, r, MEDIAN, P99);
 	fputs("</svg>\n", page);
+	put_legend(&c, r);
 }

@@ -19,7 +19,8 @@ static const char head[] =
 	"<style>:root{color-scheme:light dark}h2{font-size:17px;margin:28px 0 8px}\n"
 	"body{font:15px/1.5 system-ui,sans-serif;max-width:1100px;margin:24px auto;padding:0 16px}\n"
 	"h1,pre{padding:12px 16px;background:#8882;overflow-wrap:anywhere;white-space:pre-wrap}\n"
-	"h1{font-size:20px;border-left:6px solid var(--c)}#command{user-select:all;max-height:20em;overflow:auto}\n"
+	"h1{font-size:18px;border-left:6px solid var(--c)}.rows{text-indent:16ch hanging each-line}\n"
+	"h1,#causes{max-height:25vh;overflow:auto}#command{user-select:all;max-height:20em;overflow:auto}\n"
 	".log{font-size:12px;margin-top:-8px;text-indent:12ch hanging each-line}\n"
 	".log em{opacity:.6}mark{background:#d6272840;color:inherit}\n"
 	"img{max-width:100%}text{font-size:12px;fill:currentColor}.title{font-weight:600}\n"
@@ -31,13 +32,6 @@ static const char head[] =
 	"i.fault{height:14px;opacity:.25}.column0{--c:#2b7bd0}.column1,.passed{--c:#2ca02c}\n"
 	".column3,.failed,.partition{--c:#d62728}.down{--c:#777}.paused{--c:#9467bd}.skew{--c:#17becf}\n"
 	".disk{--c:#bcbd22}.crash{stroke:#777;stroke-width:1.5;pointer-events:none}</style>\n";
-
-static const char legend[] =
-	"<p><i class='column0'></i> served <i class='column3'></i> failed or unknown <i class='column1'></i> median "
-	"<i class='column2'></i> p99 <i class='fault partition'></i> partition <i class='fault link'></i> link fault "
-	"<i class='fault down'></i> node down <i class='fault paused'></i> paused <i class='fault skew'></i> clock skew "
-	"<i class='fault disk'></i> disk fault"
-	"<br>Point at a shaded area to see its fault. A grey line marks a crash, and a dotted line marks a failure.</p>\n";
 
 void report_put_text(FILE *out, const char *before, const struct buf *text, const char *after)
 {
@@ -61,19 +55,31 @@ void report_put_link(FILE *out, const char *path)
 	fputs("</a>", out);
 }
 
+static void put_image(FILE *out, const char *title, const struct buf *svg)
+{
+	fprintf(out, "<img alt='%s' src=\"data:image/svg+xml,", title);
+	for (size_t i = 0; i < svg->len; i++) {
+		const int c = (unsigned char)svg->at[i];
+
+		fprintf(out, isprint(c) && !strchr("\"#%&<>", c) ? "%c" : "%%%02X", c);
+	}
+	fputs("\">\n", out);
+}
+
 static void put_diagram(FILE *out, const struct report *r, const char *name, const char *title)
 {
 	const struct keep_name file = report_name(r, name);
-	FILE *svg = report_open(r, file.s);
+	FILE *in = report_open(r, file.s);
+	struct buf svg = { 0 };
 
-	if (!svg)
+	if (!in)
 		return;
-	fprintf(out, "<h2>%s (%s)</h2>\n<img alt='%s' src=\"data:image/svg+xml,", title, keep_name(r->directory, file.s).s,
-		title);
-	for (int c; (c = getc(svg)) != EOF;)
-		fprintf(out, isprint(c) && !strchr("\"#%&<>", c) ? "%c" : "%%%02X", c);
-	fputs("\">\n", out);
-	fclose(svg);
+	for (int c; (c = getc(in)) != EOF;)
+		buf_putc(&svg, (char)c);
+	fclose(in);
+	fprintf(out, "<h2>%s (%s)</h2>\n", title, keep_name(r->directory, file.s).s);
+	put_image(out, title, &svg);
+	buf_release(&svg);
 }
 
 /* Returns 0 if the file does not exist. */
@@ -93,13 +99,18 @@ static bool shows_fault(const struct report *r)
 	return r->hosts && !r->at_ns && r->bands.count;
 }
 
+static uint64_t last_fault_ns(const struct report *r)
+{
+	return (uint64_t)(r->bands.band[r->bands.count - 1].from_s * 1e9);
+}
+
 /* If spacetime cannot find an operation in the trace, the diagram starts 100 ms before the failure. */
 void report_draw(const struct report *r)
 {
 	const char *draw = r->test ? "spacetime --pixels 1400 --max-events 40 --types '!heartbeats' --title 'The failed test' trace >\"$0\"" :
 				     "spacetime --pixels 2400 trace >\"$0\"";
 	struct buf command = { 0 }, printed = { 0 };
-	uint64_t at_ns = shows_fault(r) ? (uint64_t)(r->bands.band[r->bands.count - 1].from_s * 1e9) : r->at_ns;
+	uint64_t at_ns = shows_fault(r) ? last_fault_ns(r) : r->at_ns;
 
 	if (r->test && !at_ns)
 		at_ns = r->bands.end_ns;
@@ -153,6 +164,26 @@ static void draw_crash_point(const struct report *r)
 	buf_release(&spotlight);
 	buf_release(&command);
 	buf_release(&printed);
+}
+
+/* picture.svg is too long for the first screen, so this draws a few messages at the failure, or else at the last fault. */
+static void put_excerpt(FILE *out, const struct report *r)
+{
+	const char *title = r->spotlights.len ? "The failure" : "The last fault";
+	struct buf command = { 0 }, svg = { 0 };
+
+	if (!r->spotlights.len && !r->bands.count)
+		return;
+	buf_printf(&command, "spacetime --pixels 800 --max-events 12 --title '%s' trace 2>/dev/null", title);
+	if (r->spotlights.len)
+		buf_printf(&command, "%.*s%c", (int)r->spotlights.len, r->spotlights.at, '\0');
+	else
+		buf_printf(&command, " --from %juns%c", (uintmax_t)last_fault_ns(r), '\0');
+	(void)shell_reads(r->directory, command.at, "sh", &svg);
+	if (svg.len)
+		put_image(out, title, &svg);
+	buf_release(&command);
+	buf_release(&svg);
 }
 
 /* spacetime refuses a long run, so the selection narrows around the failure until it fits. */
@@ -212,7 +243,7 @@ static void put_file_names(struct report *r)
 	buf_printf(&r->rows, "%s/\n", keep_name(r->directory, "node-logs").s);
 }
 
-/* The messages come first on the page of a test, whose reader has not seen a report on the terminal. */
+/* The messages precede the command on the page of a test, whose reader has not seen a report on the terminal. */
 static void put_test_messages(FILE *out, const struct report *r)
 {
 	if (r->messages.len) {
@@ -245,13 +276,59 @@ static void put_test_files(FILE *out, const struct report *r)
 	listing_release(&files);
 }
 
+static bool is_row_of_fault(const char *row, size_t len)
+{
+	static const char *const labels[] = { "  faults ", "  crash point ", "  stalls ", "  damage ", "  lost data " };
+
+	for (size_t i = 0; i < sizeof(labels) / sizeof(*labels); i++)
+		if (len > strlen(labels[i]) && !memcmp(row, labels[i], strlen(labels[i])))
+			return true;
+	return false;
+}
+
+/* A workload passes its rows as text, so only their labels distinguish them. A row without a label continues the previous. */
+static void split_rows(const struct buf *rows, struct buf *causes, struct buf *others)
+{
+	struct buf *part = others;
+
+	for (size_t at = 0, len; at < rows->len; at += len) {
+		const char *row = rows->at + at, *end = memchr(row, '\n', rows->len - at);
+
+		len = end ? (size_t)(end + 1 - row) : rows->len - at;
+		if (len < 3 || row[2] != ' ')
+			part = is_row_of_fault(row, len) ? causes : others;
+		buf_add(part, row, len);
+	}
+}
+
+/* The first screen has the verdict, the faults that led to it, and one diagram. The other rows follow. */
+static void put_summary(FILE *out, const struct report *r, bool has_excerpt)
+{
+	struct buf causes = { 0 }, others = { 0 };
+
+	split_rows(&r->rows, &causes, &others);
+	buf_add(&others, r->measurements.at, r->measurements.len);
+	report_put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
+	if (r->details.len)
+		report_put_text(out, "<pre id='details'>", &r->details, "</pre>\n");
+	if (causes.len)
+		report_put_text(out, "<pre class='rows' id='causes'>", &causes, "</pre>\n");
+	if (size_of(r, report_name(r, "why.svg").s))
+		put_diagram(out, r, "why.svg", "The contradiction");
+	else if (has_excerpt)
+		put_excerpt(out, r);
+	report_put_text(out, "<pre class='rows' id='rows'>", &others, "</pre>\n");
+	buf_release(&causes);
+	buf_release(&others);
+}
+
 bool report_write(struct report *r, bool draw)
 {
 	const struct keep_name player = report_name(r, "player.html");
 	char *text = NULL;
 	size_t len = 0;
 	FILE *out = open_memstream(&text, &len);
-	bool written;
+	bool shows_failure, written;
 
 	if (!out)
 		die_of_memory(BUFSIZ);
@@ -261,28 +338,22 @@ bool report_write(struct report *r, bool draw)
 		draw_crash_point(r);
 	fputs(head, out);
 	report_put_text(out, "<title>", &r->verdict, "</title>\n");
-	report_put_text(out, r->failed ? "<h1 class='failed'>" : "<h1 class='passed'>", &r->verdict, "</h1>\n");
-	if (r->details.len)
-		report_put_text(out, "<pre id='details'>", &r->details, "</pre>\n");
-	report_put_text(out, "<pre style='text-indent:16ch hanging each-line'>", &r->rows, "");
-	report_put_text(out, "", &r->measurements, "");
-	fputs("</pre>\n", out);
+	/* A run that was interrupted or has no trace has no diagram either. */
+	shows_failure = r->failed && size_of(r, report_name(r, "picture.svg").s);
+	put_summary(out, r, shows_failure && !r->test);
 	if (r->earlier_losses.len)
 		report_put_text(out, "<details><summary>Earlier losses of data</summary><pre>", &r->earlier_losses,
 				"</pre></details>\n");
 	if (r->test)
 		put_test_messages(out, r);
-	/* A run that was interrupted or has no trace has no diagram either. */
-	if (r->failed && size_of(r, report_name(r, "picture.svg").s)) {
+	if (shows_failure) {
 		write_player(r, player.s);
 		put_player_link(out, r, player.s);
 	}
 	put_command(out, r);
-	put_diagram(out, r, "why.svg", "The contradiction");
 	if (size_of(r, "history")) {
 		fputs("<h2>Throughput, latency and faults</h2>\n", out);
 		report_chart(r, size_of(r, "history"), out);
-		fputs(legend, out);
 	}
 	report_logs(r, out);
 	put_diagram(out, r, "crash-point.svg", "Messages and flushes around the last crash point");

@@ -113,7 +113,7 @@ void report_faults(struct report *, double at_s, double involved_s);
 void report_points(struct report *, uint64_t until_ns);
 /* Adds a row for each of the last losses of data up to that time, and puts the others into `earlier_losses`. */
 void report_lost_files(struct report *, uint64_t until_ns);
-/* Writes throughput and latency as an SVG element, which uses the styles of the page. */
+/* Writes throughput and latency as an SVG element and its legend, which use the styles of the page. */
 void report_chart(const struct report *, uint64_t history_bytes, FILE *page);
 
 #endif
