@@ -62,14 +62,14 @@ def draw_grid(axis, bottom):
     for tick in axis.ticks:
         x = axis.x(tick)
         yield line(x, PLOT_TOP, x, bottom, GREY if tick == 1 else GRID)
-        yield text(x, bottom + 18, f"{tick:g}×", GREY, 'text-anchor="middle" font-size="11"')
+        yield text(x, bottom + 18, f"{tick:g}×", GREY, 'text-anchor="middle" font-size="12"')
 
 
 def draw_row(axis, row, top):
     first = row[0]
     yield line(MARGIN, top, WIDTH - MARGIN, top, GRID)
     yield text(MARGIN, top + 18, first.metric.replace("`", ""))
-    yield text(MARGIN, top + 34, f"relative to {first.peer}", GREY, 'font-size="11"')
+    yield text(MARGIN, top + 34, f"relative to {first.peer}", GREY, 'font-size="12"')
     if first.goal:
         yield goal_marker(axis.x(first.goal), top + 8)
     for ratio in row:
