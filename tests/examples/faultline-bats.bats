@@ -32,6 +32,7 @@ examples() {
 	assert_line "1..$(grep -c '^@test' beginning.bats)"
 	grep -q assert_linearizable beginning.bats
 	grep -q cluster_simulate beginning.bats
+	grep -q trace_wait beginning.bats
 }
 
 # bats test_tags=long

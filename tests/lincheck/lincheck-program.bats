@@ -68,10 +68,13 @@ register() {
 	assert_failure 1
 }
 
-@test "the manual shows the semaphore as it is" {
+@test "the manual shows the programs as they are" {
+	local program
 	mandoc "$here/../../man/man7/faultline-models.7" | col -bx >page
-	sed -n '/cat >semaphore /,/> END/p' page | sed '1d; $d; s/^ *> *//' | tr -d ' ' >shown
-	diff <(tr -d ' \t' <"$models/semaphore") shown
+	for program in semaphore kv-append; do
+		sed -n "/cat >$program /,/> END/p" page | sed '1d; $d; s/^ *> *//' | tr -d ' ' >shown
+		diff <(tr -d ' \t' <"$models/$program") shown
+	done
 }
 
 @test "a program that fails is named, with what it did: exit 4" {
