@@ -4,9 +4,9 @@
 CLANG_SANITIZERS = libclang-rt-22-dev
 SAN_PACKAGES     = $(if $(filter $(CLANG),$(notdir $(CC))),$(CLANG_SANITIZERS))
 
-# The examples of the manual use cc, parallel and openssl.
+# The examples of the manual use cc and openssl.
 CHECK_PACKAGES = gcc bats bats-assert bats-support libcmocka-dev python3 socat mandoc cmark-gfm groff-base libxml2-utils \
-	procps iproute2 netbase bsdextrautils openssl parallel patch $(if $(SAN),$(SAN_PACKAGES))
+	procps iproute2 netbase bsdextrautils openssl patch $(if $(SAN),$(SAN_PACKAGES))
 
 PEERS_PACKAGES = git g++ $(CLANG) libc6-dev-arm64-cross pkg-config gdb golang-go nodejs ruby default-jdk-headless \
 	zsh fish gnuplot-nox curl openssh-server openssh-client mosquitto mosquitto-clients redis-server postgresql \
