@@ -60,7 +60,7 @@ beats_of() {
 	eventually gone
 }
 
-@test "from a rare failure to its line, as simtime(1) says" {
+@test "a search over seeds finds a rare race, and gdb shows its line" {
 	run "$top/tests/tools/man-examples" "$top/tests/fixtures/rare-failure.mdoc"
 	assert_success
 }
