@@ -48,6 +48,15 @@ load search
 	done
 }
 
+@test "no run of the shrinking writes to the current directory, not even the one without the judge" {
+	script server 'echo server >>data; exec sleep 99'
+	echo '{"at":"1s","type":"kill","node":"n1","for":"100ms"}' >plan
+	echo mine | tee data >history
+	failing_search --hosts -n 1 --plan plan --calm 2s --seeds 1 --judge 'test "$(wc -l <data)" = 1' \
+		--client 'c1=kvload --exec true --clients 1 --keys 1 --mix write --rate 2 --time 3s --history history' -- ./server
+	assert_equal "$(cat data history)" $'mine\nmine'
+}
+
 @test "a workload that exceeds a limit keeps its whole load" {
 	echo '{"at":"100ms","type":"crash","node":"*","for":"500ms"}' >plan
 	failing_search --lockstep --workload lin-kv:time=2s,timeout=50ms,availability=99% --plan plan --seeds 1 -n 1 -- raft-node --quiet
