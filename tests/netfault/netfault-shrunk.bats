@@ -57,6 +57,13 @@ load search
 	assert_equal "$(cat data history)" $'mine\nmine'
 }
 
+@test "with a silent judge, the verdict quotes no client, and the printed command repeats the trace" {
+	failing_search --hosts -n n1='sleep 9' --client 'c1=echo noise' --judge false --seeds 1 --shrink 0s --keep found
+	assert_line --index 0 'seed 1 fails: the judge ended with status 1'
+	run -1 sh -c "$(tail -n 1 report | sed 's/netfault /&--keep again /')"
+	cmp <(sed 's/"--keep[^,]*,//' found/trace) <(sed 's/"--keep[^,]*,//' again/trace)
+}
+
 @test "a workload that exceeds a limit keeps its whole load" {
 	echo '{"at":"100ms","type":"crash","node":"*","for":"500ms"}' >plan
 	failing_search --lockstep --workload lin-kv:time=2s,timeout=50ms,availability=99% --plan plan --seeds 1 -n 1 -- raft-node --quiet

@@ -144,7 +144,7 @@ static struct job start(const struct pool *p, size_t slot, uint64_t number, stru
 	if (r.plan.len)
 		recipe_add(&r, "plan", memfd_path(j.plan));
 	/* No run may touch the user's files.  The shrinking can remove the option that has implied a scratch directory. */
-	if (!recipe_find(&r, "scratch workload"))
+	if (!recipe_find(&r, "scratch workload judge"))
 		recipe_add(&r, "scratch", NULL);
 	snprintf(variable, sizeof(variable), FAILURE_ENV "=%s", memfd_path(j.failure));
 	recipe_words(&words, &r);

@@ -183,6 +183,9 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	killed = WTERMSIG(status) == SIGKILL || WEXITSTATUS(status) == SHELL_KILLED;
 	failure_warn_exit(killed ? FAILURE_SYSTEM : FAILURE_JUDGE, NULL, "the judge", status, "");
 	failure_narrow(last_line(printed));
+	/* A search quotes the line before this message as the cause.  After a silent judge, that would be any line of the run. */
+	if (!*last_line(printed))
+		failure_record()->log_bytes = 0;
 	return blame_settle(EXIT_NO);
 }
 
