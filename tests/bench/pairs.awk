@@ -4,7 +4,7 @@
 #
 # A sample is METRIC, SERVER, ROUND and VALUE, separated by tabs.  The output is the subject's value, the peer's value and their
 # ratio in the round with the median ratio, and then the lowest and highest ratio.  Of two middle rounds, the one with the lower
-# ratio counts.  The exit status is 1 if no round has a ratio.
+# ratio counts, so use an odd number.  The exit status is 1 if no round has a ratio.
 
 BEGIN { FS = "\t" }
 

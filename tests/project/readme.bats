@@ -32,10 +32,11 @@ setup() {
 	[ "${BASH_REMATCH[1]}" -ge 6 ]
 }
 
-@test "the README's bats test has five lines, and passes" {
+@test "the README's bats test has five lines, and passes under faults without a gap" {
 	sed -n '/^    load faultline/,/^    }/p' "$top/README.md" >store.bats
 	[ "$(wc -l <store.bats)" -eq 5 ]
-	bats store.bats
+	bats store.bats >printed
+	grep -E 'after [1-9][0-9]* faults;.* no gaps$' printed
 }
 
 @test "every manual page and picture that the README names exists" {
