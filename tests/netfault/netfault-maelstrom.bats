@@ -94,14 +94,15 @@ crash() {
 	assert_failure 1
 	assert_output ""
 	assert_equal "$stderr" "netfault: node 'n7' has not answered its init within 10 s: does it flush its output after each line?"
-	run --separate-stderr netfault --maelstrom --until 60s -n n7='read -r init; exit 3' </dev/null
+	# Without a request, netfault would stop the node as soon as it has read its init.
+	run --separate-stderr netfault --maelstrom --until 60s -n n7='read -r init; exit 3' < <(echoes n7 1)
 	assert_failure 1
-	assert_equal "$stderr" "netfault: node 'n7' ended with status 3"
+	assert_equal "${stderr_lines[0]}" "netfault: node 'n7' ended with status 3"
 	run --separate-stderr netfault --maelstrom --until 60s -n n7='read -r init
 		echo "{\"src\":\"n7\",\"dest\":\"c0\",\"body\":{\"type\":\"error\",\"in_reply_to\":1,\"code\":13,\"text\":\"no disk\"}}"
-		exec sleep 60' </dev/null
+		exec sleep 60' < <(echoes n7 1)
 	assert_failure 1
-	assert_equal "$stderr" "netfault: node 'n7' replied to init with an error: no disk"
+	assert_equal "${stderr_lines[0]}" "netfault: node 'n7' replied to init with an error: no disk"
 }
 
 @test "a node that stands still has its time to begin when it goes on" {
