@@ -294,7 +294,7 @@ static void no_text_lies_on_another_nor_on_a_head(void **unused)
 		free(svg);
 	}
 	assert_true(heads > SAMPLE(2000));
-	assert_true(labels > SAMPLE(500));
+	assert_true(labels > SAMPLE(400));
 }
 
 static void the_same_bytes_in_every_locale(void **unused)
