@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # --priority: the number of elections while the preferred node crashes 60 times in two minutes.  Each test prints its counts.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault
 
 load ../lib/setup
