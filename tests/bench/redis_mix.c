@@ -26,12 +26,7 @@ static const struct command {
 	{ "*2\r\n$4\r\nINCR\r\n$20\r\ncounter:000000000000", "\r\n", 1 },
 };
 
-struct connection {
-	int fd;
-	unsigned awaited_lines;
-};
-
-static void send_pipeline(struct connection *c, uint64_t *random)
+static void send_pipeline(struct pipeline *c, uint64_t *random)
 {
 	char bytes[BUFFER_BYTES], *end = bytes;
 
@@ -50,7 +45,7 @@ static void send_pipeline(struct connection *c, uint64_t *random)
 
 int main(int argc, char **argv)
 {
-	struct connection connections[CONNECTIONS];
+	struct pipeline connections[CONNECTIONS];
 	int epoll = epoll_create1(0), active = CONNECTIONS;
 	uint64_t random = (uint64_t)getpid(), completed = 0;
 	double start = now(), end;
@@ -59,24 +54,17 @@ int main(int argc, char **argv)
 		errx(2, "usage: redis_mix SOCKET SECONDS");
 	end = start + strtod(argv[2], NULL);
 	for (int i = 0; i < CONNECTIONS; i++) {
-		connections[i] = (struct connection){ .fd = redis_socket_open(argv[1], epoll, &connections[i]) };
+		connections[i] = (struct pipeline){ .fd = redis_socket_open(argv[1], epoll, &connections[i]) };
 		send_pipeline(&connections[i], &random);
 	}
 	while (active) {
-		struct epoll_event events[CONNECTIONS];
-		int count = epoll_wait(epoll, events, CONNECTIONS, PATIENCE_MS);
+		struct pipeline *complete[PIPELINES_MAX];
+		int count = redis_socket_receive(epoll, complete);
 
-		if (count <= 0)
-			errx(FAILURE, "the server does not reply");
 		for (int i = 0; i < count; i++) {
-			struct connection *c = events[i].data.ptr;
-
-			c->awaited_lines -= redis_socket_count_lines(c->fd);
-			if (c->awaited_lines)
-				continue;
 			completed += PIPELINE;
 			if (now() < end)
-				send_pipeline(c, &random);
+				send_pipeline(complete[i], &random);
 			else
 				active--;
 		}

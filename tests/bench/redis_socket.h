@@ -10,7 +10,13 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { PATIENCE_MS = 60000, FAILURE = 4 };
+enum { PATIENCE_MS = 60000, FAILURE = 4, PIPELINES_MAX = 1000 };
+
+/* A connection that sends one pipeline at a time. */
+struct pipeline {
+	int fd;
+	unsigned awaited_lines;
+};
 
 /* Returns the socket, whose input events have `owner` as their pointer. */
 static inline int redis_socket_open(const char *path, int epoll, void *owner)
@@ -39,6 +45,24 @@ static inline unsigned redis_socket_count_lines(int fd)
 	for (ssize_t i = 0; i < len; i++)
 		lines += bytes[i] == '\n';
 	return lines;
+}
+
+/* Waits for input on sockets whose owners are pipelines.  Lists those that now have all their replies, and returns their number. */
+static inline int redis_socket_receive(int epoll, struct pipeline *complete[static PIPELINES_MAX])
+{
+	struct epoll_event events[PIPELINES_MAX];
+	int count = epoll_wait(epoll, events, PIPELINES_MAX, PATIENCE_MS), listed = 0;
+
+	if (count <= 0)
+		errx(FAILURE, "the server does not reply");
+	for (int i = 0; i < count; i++) {
+		struct pipeline *p = events[i].data.ptr;
+
+		p->awaited_lines -= redis_socket_count_lines(p->fd);
+		if (!p->awaited_lines)
+			complete[listed++] = p;
+	}
+	return listed;
 }
 
 #endif

@@ -24,12 +24,7 @@ static const char set_tail[] = "\r\n$64\r\nvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvvv
 static const char waitaof[] = "*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n$1\r\n1\r\n$1\r\n0\r\n";
 enum { WAITAOF_REPLY_LINES = 3 };
 
-struct connection {
-	int fd;
-	unsigned awaited_lines;
-};
-
-static void send_pipeline(struct connection *c, unsigned pipeline)
+static void send_pipeline(struct pipeline *c, unsigned pipeline)
 {
 	static char bytes[(IN_FLIGHT + 1) * COMMAND_BYTES_MAX];
 	static uint64_t random = 1;
@@ -55,19 +50,12 @@ static double run(int epoll, unsigned pipeline, double seconds)
 	double start = now();
 
 	while (now() < start + seconds) {
-		struct epoll_event events[IN_FLIGHT];
-		int count = epoll_wait(epoll, events, IN_FLIGHT, PATIENCE_MS);
+		struct pipeline *complete[PIPELINES_MAX];
+		int count = redis_socket_receive(epoll, complete);
 
-		if (count <= 0)
-			errx(FAILURE, "the server does not reply");
 		for (int i = 0; i < count; i++) {
-			struct connection *c = events[i].data.ptr;
-
-			c->awaited_lines -= redis_socket_count_lines(c->fd);
-			if (c->awaited_lines)
-				continue;
 			completed += pipeline;
-			send_pipeline(c, pipeline);
+			send_pipeline(complete[i], pipeline);
 		}
 	}
 	return (double)completed / (now() - start);
@@ -75,7 +63,7 @@ static double run(int epoll, unsigned pipeline, double seconds)
 
 int main(int argc, char **argv)
 {
-	static struct connection connections[IN_FLIGHT];
+	static struct pipeline connections[IN_FLIGHT];
 	unsigned pipeline = argc == 4 ? (unsigned)strtoul(argv[3], nullptr, 10) : 0;
 	int epoll = epoll_create1(0);
 
