@@ -77,6 +77,8 @@ bands() {
 	run -0 hashring -n a,b,c --points 32 --draw
 	assert_output --partial 'The fullest node, b, is 5.6 % above its fair share. The emptiest is 4.4 % below.'
 	assert_line --regexp '>31.86<.*>−4.4 %<'
+	run -0 hashring -a maglev -n a,b=2,c=100 --draw
+	assert_output --partial 'is 0.1 % above its fair share. The emptiest is 0.0 % below.'
 }
 
 @test "no bar has a negative width, whatever the number of nodes and their names" {

@@ -80,7 +80,7 @@ static void put_balance(FILE *out, const struct picture *p)
 	svg_text_within(out, worst->node->name, worst->node->name_len, 1300, worst->telling);
 	fprintf(out, ", is %s%s %s its fair share.", p->plan ? "then " : "", picture_distance(p->max).s, picture_direction(p->max));
 	if (p->live[IS] > 1)
-		fprintf(out, " The emptiest is %s %s.", picture_distance(p->min).s, picture_direction(p->min));
+		fprintf(out, " The emptiest is %s below.", picture_distance(p->min).s);
 }
 
 __attribute__((format(printf, 2, 3)))
