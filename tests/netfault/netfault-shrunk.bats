@@ -64,6 +64,11 @@ load search
 	cmp <(sed 's/"--keep[^,]*,//' found/trace) <(sed 's/"--keep[^,]*,//' again/trace)
 }
 
+@test "the verdict quotes the judge's reason even if empty lines follow it" {
+	failing_search --hosts -n n1='sleep 9' --client 'c1=echo noise' --judge 'echo bad; echo; false' --seeds 1 --shrink 0s
+	assert_line --index 0 'seed 1 fails: bad; the judge ended with status 1'
+}
+
 @test "a workload that exceeds a limit keeps its whole load" {
 	echo '{"at":"100ms","type":"crash","node":"*","for":"500ms"}' >plan
 	failing_search --lockstep --workload lin-kv:time=2s,timeout=50ms,availability=99% --plan plan --seeds 1 -n 1 -- raft-node --quiet

@@ -24,12 +24,13 @@ bool verdict_is_broken(const struct verdict *v)
 	return v->status >= EXIT_SYSTEM && v->failure.source != FAILURE_STUCK;
 }
 
-/* Returns the last line in the first `len` bytes of the log, without its newline. */
+/* Returns the last nonempty line in the first `len` bytes of the log, without its newline. */
 static struct wire_text last_line(const struct buf *log, size_t len)
 {
 	size_t start;
 
-	len -= len && log->at[len - 1] == '\n';
+	while (len && log->at[len - 1] == '\n')
+		len--;
 	for (start = len; start && log->at[start - 1] != '\n';)
 		start--;
 	return (struct wire_text){ len ? log->at + start : "", len - start };
