@@ -98,21 +98,21 @@ check_figure() {
 
 check_store_row() {
 	check_figure "$1" 2 "$2" 2
-	check_figure "$1" 3 "$2" 4
-	check_figure "$1" 4 "$2" 5
+	check_figure "$1" 3 "$2" 3
+	check_figure "$1" 4 "$2" 4
 }
 
 check_hashring_row() {
 	check_figure "$1" 2 "$2" 2
 	check_figure "$1" 3 'libmemcached, 100 nodes' 2
-	check_figure "$1" 4 "$2" 7
+	check_figure "$1" 4 "$2" 8
 }
 
 @test "the figures in the README are those of the benchmark document" {
 	# shellcheck disable=SC2016 # the backticks are Markdown
 	{
-		check_store_row 'writes of 64 bytes' 'writes per second, 1000 in flight'
-		check_store_row 'the same, both stores' 'writes per second, 1000 in flight, TLS'
+		check_store_row 'writes of 64 bytes' 'writes per second, 1000 in flight, C client'
+		check_store_row 'the same, against' 'writes per second, 1000 in flight, WAITAOF per pipeline'
 		check_store_row 'overwrites of 256 KB' 'writes per second, 256 KB values, overwriting'
 		check_store_row 'pipelined SETs' 'SET per second, `-c 50 -P 20`'
 		check_hashring_row 'million keys' 'hashring, default, -j 1'
