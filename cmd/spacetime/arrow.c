@@ -245,7 +245,7 @@ static bool find_place_of_stub(const struct page *p, const struct text *t, const
 	unsigned fewest = LINES_UNDER_MAX + 1;
 
 	for (int i = 0; i < 5; i++) {
-		struct box b = text_box(t, p->sheet.across ? across[i] : beside[i]);
+		struct box b = sheet_box_within(&p->sheet, t, p->sheet.across ? across[i] : beside[i]);
 		unsigned under = places_lines_under(&p->sheet.places, &b);
 
 		if (under < fewest && places_are_free(&p->sheet.places, &b)) {

@@ -140,13 +140,20 @@ static double within(double centre, double length, double size)
 	return fmax(fmin(centre, size - length / 2 - EDGE_PX), length / 2 + EDGE_PX);
 }
 
+struct box sheet_box_within(const struct sheet *s, const struct text *t, struct point centre)
+{
+	struct box b = text_box(t, centre);
+
+	b.centre.x = within(b.centre.x, b.width, s->size.x);
+	b.centre.y = within(b.centre.y, b.height, s->size.y);
+	return b;
+}
+
 void sheet_text_somewhere(struct sheet *s, const struct text *t, const struct point *centres, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		struct box b = text_box(t, centres[i]);
+		struct box b = sheet_box_within(s, t, centres[i]);
 
-		b.centre.x = within(b.centre.x, b.width, s->size.x);
-		b.centre.y = within(b.centre.y, b.height, s->size.y);
 		if (places_are_free(&s->places, &b)) {
 			sheet_text(s, t, &b);
 			return;

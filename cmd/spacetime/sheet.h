@@ -75,6 +75,8 @@ struct point text_centre(const struct text *, struct point);
 /* Its box around a point; `along`: turned into the direction of this nonzero vector, never upside down. */
 struct box text_box(const struct text *, struct point centre);
 struct box text_box_along(const struct text *, struct point centre, struct point direction);
+/* Like text_box, but moves the box as far as needed to keep all of it on the sheet. */
+struct box sheet_box_within(const struct sheet *, const struct text *, struct point centre);
 /* Takes the place and writes it; the caller has asked whether it is free, or is sure. */
 void sheet_text(struct sheet *, const struct text *, const struct box *);
 /* Writes it at a point, by its anchor, if there is room. */

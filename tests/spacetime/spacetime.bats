@@ -144,18 +144,35 @@ waiting() {
 	grep -q '>Not drawn: .*3 brackets of concurrent requests' a.svg
 }
 
-# As wide as the tool takes them to be: 0.55 em a character, of 10 px.
+# assert_on_sheet CLASS FILE: there are labels of the class, and the edge of the picture cuts none.  A character has about 0.55 em.
+assert_on_sheet() {
+	run jq -Rnr --arg class "$1" '[inputs] | join("\n") as $svg |
+		($svg | capture("viewBox=.0 0 (?<w>[0-9.]+) (?<h>[0-9.]+)") | map_values(tonumber)) as $size |
+		$svg | scan("class=.\($class). font-size=.([0-9]+). [^>]*translate\\(([0-9.-]+) ([0-9.-]+)\\)[^>]*>([^<]*)<") |
+		.[3] as $text | (.[:3] | map(tonumber)) as [$em, $x, $y] | ($text | length * 0.55 * $em / 2 - 6) as $half |
+		if $x < $half or $x > $size.w - $half or $y < $em / 2 or $y > $size.h - $em / 2 then "cut: \($text)" else "whole" end' "$2"
+	assert_success
+	assert_equal "$(sort -u <<<"$output")" whole
+}
+
+@test "the labels of messages that are lost in the last instant are on the sheet" {
+	{
+		echo '{"trace":1,"version":"0.1.0","seed":7,"lockstep":true,"command":["node"],"nodes":["n1","n2"]}'
+		for i in 1 2 3 4; do
+			echo '{"at":1000000,"event":"send","src":"n1","dest":"n2","seq":'$i',"message":{"src":"n1","dest":"n2","body":{"type":"write"}}}'
+			echo '{"at":1000000,"event":"drop","src":"n1","dest":"n2","seq":'$i',"why":"loss"}'
+		done
+		echo '{"at":1000000,"event":"end"}'
+	} | spacetime >a.svg
+	assert_on_sheet 't k[0-9]' a.svg
+}
+
 @test "labels of brackets and faults are all on the sheet, and a fault's is at those it is about" {
 	waiting 12 >run.trace
 	for options in '' --across; do
 		spacetime $options run.trace >a.svg
-		run jq -Rnr '[inputs] | join("\n") as $svg |
-			($svg | capture("viewBox=.0 0 (?<w>[0-9.]+) (?<h>[0-9.]+)") | map_values(tonumber)) as $size |
-			$svg | scan("class=.(asked|fault). font-size=.10. text-anchor=.([a-z]+). transform=.translate\\(([0-9.-]+) ([0-9.-]+)\\)[^>]*>([^<]*)<") |
-			[.[0], .[1], (.[2] | tonumber), (.[3] | tonumber), .[4]] | (.[4] | length * 5.5 / 2) as $half |
-			select(.[2] < $half - 6 or .[2] > $size.w - $half + 6 or .[3] < 4 or .[3] > $size.h - 4) | tostring' a.svg
-		assert_success
-		assert_output ""
+		assert_on_sheet asked a.svg
+		assert_on_sheet fault a.svg
 	done
 	# The fourth of five lines, in the band that begins half way from the third.
 	spacetime run.trace >a.svg
