@@ -208,9 +208,10 @@ the connection to 'unix:one' is lost: it was closed there"
 	pids+=($!)
 	eventually listening slow
 	message c1 shop write '"msg_id":1,"value":"'"$(printf %01000d 0)"'"' >line
-	start -n front='yes "$(cat line)" | head -n 4000; exec cat >/dev/null 3>&1' --group shop=unix:slow --queue 1M --drain 100ms
+	start -n front='yes "$(cat line)" | head -n 4000; : >sent; exec cat >/dev/null 3>&1' --group shop=unix:slow --queue 1M --drain 100ms
 	tell "$(message c1 net links '"msg_id":1')"
 	eventually grep -q "group 'shop' does not read: [0-9]* bytes wait, and what is sent to it meanwhile is lost" err
+	eventually test -e sent # a shutdown in the middle of a line would lose that line too
 	exec 7>&-
 	assert_equal "$(grep -v '"links_ok"' <&8 | sort -u)" \
 		"$(message net c1 error '"in_reply_to":1,"code":11,"text":"no node of '"'shop'"' can be reached"')"

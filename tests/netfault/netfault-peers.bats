@@ -224,8 +224,9 @@ kill_while_stalled() {
 	pids+=($!)
 	eventually listening far
 	yes "$(message n1 n2 big '"x":"'"$(printf %01000d 0)"'"')" | head -n 4000 >many
-	start -n n1='cat many; exec cat >/dev/null' --peer n2=unix:far --queue 1M --drain 100ms
+	start -n n1='cat many; : >sent; exec cat >/dev/null' --peer n2=unix:far --queue 1M --drain 100ms
 	eventually grep -q "peer 'n2' does not read: [0-9]* bytes wait, and what is sent to it meanwhile is lost" err
+	eventually test -e sent # a shutdown in the middle of a line would lose that line too
 	end
 	assert_equal "$status" 0
 	assert_regex "$(tail -n 1 err)" '^netfault: lines lost: [0-9]+ for those that did not read$'
