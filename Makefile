@@ -21,7 +21,7 @@ MAKEFLAGS += --no-builtin-rules
 
 # ---- Settings ----
 
-VERSION  = 0.7.0
+VERSION  = 0.8.0
 PREFIX  ?= /usr/local
 BUILD   ?= build$(if $(SAN),/san)
 CFLAGS  ?= -O2 -g

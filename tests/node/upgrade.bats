@@ -93,7 +93,7 @@ upgrade_and_downgrade() {
 	local id
 	from "$2"
 	begin "$1"
-	assert_equal "$("$older/bin/$node" --version) $("$today/$node" --version)" "$node $3 $node 0.7.0"
+	assert_equal "$("$older/bin/$node" --version) $("$today/$node" --version)" "$node $3 $node 0.8.0"
 	id=$(status n1 .cluster_id)
 	leads n1
 	away n2 "$today"
