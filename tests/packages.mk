@@ -1,4 +1,4 @@
-# packages: the Debian packages that the tests need, besides those of the build. The Makefile includes this file.
+# packages: the Debian and npm packages that the tests need, besides those of the build. The Makefile includes this file.
 
 # Debian's GCC depends on its sanitizers, but Clang only recommends them.
 CLANG_SANITIZERS = libclang-rt-22-dev
@@ -19,7 +19,10 @@ PEERS_PACKAGES = git g++ $(CLANG) libc6-dev-arm64-cross pkg-config gdb golang-go
 # The headers that the C files under tests include.
 TEST_HEADERS  = libcmocka-dev libmemcached-dev libnghttp2-dev
 FUZZ_PACKAGES = $(CLANG) $(CLANG_SANITIZERS)
-LINT_PACKAGES = git ccache shellcheck flake8 mypy $(CLANG) clang-tidy-22 eslint node-css-tree
+LINT_PACKAGES = git ccache shellcheck flake8 mypy $(CLANG) clang-tidy-22
+
+REQUIRE_NODE = node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' || \
+	{ echo "make: these tests need Node.js 26 or later in PATH, not $$(node --version)" >&2; exit 1; }
 
 .PHONY: check-deps peers-deps lint-deps list-packages
 
@@ -28,11 +31,15 @@ check-deps:
 
 peers-deps:
 	@tests/tools/packages $(PACKAGES) $(CHECK_PACKAGES) $(PEERS_PACKAGES)
-	@node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' || \
-		{ echo "make: these tests need Node.js 26 or later in PATH, not $$(node --version)" >&2; exit 1; }
+	@$(REQUIRE_NODE)
 
-lint-deps:
+lint-deps: tests/node_modules/.package-lock.json
 	@tests/tools/packages $(PACKAGES) $(TEST_HEADERS) $(LINT_PACKAGES)
+
+# ESLint and css-tree come from npm, which writes this file last.
+tests/node_modules/.package-lock.json: tests/package.json tests/package-lock.json
+	@$(REQUIRE_NODE)
+	@npm ci --prefix tests --include=dev --ignore-scripts --no-audit --no-fund --no-update-notifier --loglevel=error
 
 # The cache of passes depends on the versions of these packages.
 list-packages:

@@ -51,6 +51,15 @@ assert_undeclared() {
 	assert_success
 }
 
+@test "npm's files are neither inputs nor traps, so Node.js may look for them" {
+	mkdir tests/node_modules
+	touch tests/package.json tests/node_modules/index.js
+	suite kv/a tool:kv,tier:rest '' '[ ! -e tests/package.json ]; [ ! -e tests/node_modules ]'
+	suite kv/b tool:kv,tier:rest tests '[ ! -e tests/node_modules ]'
+	check
+	assert_success
+}
+
 @test "a Python script does not need the other files of its directory" {
 	echo 'import json' | tee tests/fixtures/{node,other}.py
 	suite kv/a tool:kv,tier:rest tests/fixtures/node.py 'python3 tests/fixtures/node.py'

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # tests/tools/lint, on a small tree and with linters that find the word "bad": which files it takes, and what it says of them.
 # bats file_tags=tool:project,tier:peers
-# inputs: tests/tools/lint tests/tools/lint-files tests/tools/negations tests/tools/sleeps
+# inputs: .gitignore tests/tools/lint tests/tools/lint-files tests/tools/negations tests/tools/sleeps
 
 # shellcheck disable=SC2016 # make and the fake linters expand their dollars
 bats_require_minimum_version 1.5.0
@@ -173,6 +173,22 @@ commit() {
 	run -1 tests/tools/lint lib/{a,b}.c
 	assert_line 'lib/a.c:1:1: clang-tidy-22 failed'
 	assert_equal "${lines[-1]}" '0 passed, 2 failed'
+}
+
+@test "ESLint checks all JavaScript in one run with the project's rules, and installed packages are not linted" {
+	cp "$top/.gitignore" .
+	mkdir -p tests/node_modules/.bin
+	sed '1a echo "$*" >>.git/runs' bin/flake8 >tests/node_modules/.bin/eslint
+	chmod +x tests/node_modules/.bin/eslint
+	echo bad >tests/node_modules/index.js
+	echo fine | tee lib/a.js tests/{b.cjs,c.mjs}
+	run -0 tests/tools/lint
+	assert_equal "${lines[-1]}" '3 passed, 0 failed'
+	assert_equal "$(cat .git/runs)" '--config tests/eslint.config.mjs --max-warnings 0 lib/a.js tests/b.cjs tests/c.mjs'
+	echo bad >tests/b.cjs
+	run -1 tests/tools/lint
+	assert_line 'not ok - tests/b.cjs'
+	assert_equal "${lines[-1]}" '2 passed, 1 failed'
 }
 
 @test "a negation without effect is refused in old and new bats files" {

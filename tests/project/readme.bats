@@ -10,7 +10,7 @@ setup() {
 	export FAULTLINE_BIN=${FAULTLINE_BIN:-$top/build/bin} MAN_EXAMPLES_SECONDS=600
 	PATH=$FAULTLINE_BIN:$PATH
 	cd "$BATS_TEST_TMPDIR" || return 1
-	mapfile -t readmes < <(find "$top/README.md" "$top/cmd" "$top/lib" "$top/tests" -name README.md)
+	mapfile -t readmes < <(find "$top/README.md" "$top/cmd" "$top/lib" "$top/tests" -name node_modules -prune -o -name README.md -print)
 }
 
 # As those of a page: in order, by one shell, in an empty directory.

@@ -19,14 +19,15 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 ALIASES = {
-    "all": "Makefile README.md LICENSE .ci .clang-format .clang-tidy .eslintrc.json "
-           "cmd lib man tests build/bin build/share",
+    "all": "Makefile README.md LICENSE .ci .clang-format .clang-tidy cmd lib man tests build/bin build/share",
     "faultline": "build/bin/faultline build/share/faultline/*.bash",
     "faultline-certs": "build/bin/faultline-certs build/share/faultline/tool.sh",
     "faultline-host": "build/bin/faultline-host build/share/faultline/*.sh",
 }
 # The rest of the build directory is other builds and the output of earlier runs.
 BUILT = {"bin", "cmd", "flags", "layers", "lib", "libfaultline.a", "search", "share", "static", "symbols", "tests"}
+# No suite sees these, not even as traps: Node.js looks for the last two in every directory above a script.
+HIDDEN = {"__pycache__", "node_modules", "package.json"}
 # Every tree has these directories. As traps they would miss `find lib`, which does not follow a link.
 SKELETON = {"", "build", "build/bin", "cmd", "lib", "man", "tests", "tests/fixtures"}
 NOWHERE = "/nonexistent/undeclared-input"
@@ -74,7 +75,7 @@ class Snapshot:
             return []
         if directory == "build":
             names &= BUILT
-        return sorted(names - {"__pycache__"})
+        return sorted(names - HIDDEN)
 
     def files_below(self, path):
         if os.path.isfile(self.original(path)):
