@@ -78,8 +78,6 @@ warn_of_revocations() {
 
 has_revocation_list() { grep -qs -e '-----BEGIN X509 CRL-----' -- "$hosts_file" "$clients_file"; }
 
-has_revocations() { LC_ALL=C grep -Eiqs '^[^#]*revoked[[:blank:]]' -- "$clients_file"; }
-
 # Sets $client_tls to the program that is to provide TLS.  socat replaces a netfault that is missing or lacks OpenSSL.
 check_client_certificates() {
 	verify_files client

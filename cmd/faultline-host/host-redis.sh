@@ -35,11 +35,10 @@ start_kv_redis() {
 }
 
 # supervise_redis PARENT DIRECTORY [OPTION]: the internal command that keeps kv-redis running.  A process that was
-# taken over could ignore SIGTERM, so kv-redis gets SIGKILL when this command exits.  With - as PARENT, the command
-# belongs to a listener's process group.
+# taken over could ignore SIGTERM, so kv-redis gets SIGKILL when this command exits.
 supervise_redis() {
-	[ "$1" = - ] || trap 'trap - TERM; kill 0' TERM
-	[ "$1" = - ] || [ "$PPID" = "$1" ] || exit # the parent exited before --pdeathsig took effect
+	trap 'trap - TERM; kill 0' TERM
+	[ "$PPID" = "$1" ] || exit # the parent exited before --pdeathsig took effect
 	cd "$2" || exit 4 # --server would split a path at a comma
 	shift 2
 	umask 007 # lets the group connect, if it may enter the directory

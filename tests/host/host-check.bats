@@ -231,6 +231,18 @@ stub() {
 	assert_output --partial 'this host is already running'
 }
 
+@test "reload refuses a running host of a release before 0.7.0, and advises a restart" {
+	settings
+	faultline-host -f host run 2>n1.log 3>&- &
+	started+=($!)
+	on_host . put k v
+	sed -i '/^revocation lists$/d' run/started
+	echo 'host n2 127.0.0.2' >>host
+	run -2 faultline-host -f host reload
+	assert_output --regexp 'before 0\.7\.0.*restart the host'
+	assert_equal "$(kv -s unix:run/control net nodes)" n1
+}
+
 @test "a host with doubtful settings runs with warnings, and check leaves it alone" {
 	settings "option --metrics=$PWD/m --quiet" 'allow shop read "*"'
 	env FAULTLINE_SETTING_HTTP-PORT=1 faultline-host -f host run 2>n1.log 3>&- &

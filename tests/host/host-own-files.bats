@@ -46,7 +46,7 @@ assert_mine() {
 
 @test "a host does not start where it would replace one of the user's files" {
 	make_cluster n1 n2
-	for name in $(scaled 'clients redis to-n2 host-n2 metrics started rights pid' 'to-n2 rights pid'); do
+	for name in $(scaled 'clients redis to-n2 metrics started rights pid' 'to-n2 rights pid'); do
 		create_mine "n1/run/$name"
 		run -2 faultline-host -f n1/host run
 		assert_output --partial "/n1/run/$name' is not a file of faultline-host"
@@ -58,12 +58,11 @@ assert_mine() {
 	assert_mine
 }
 
-@test "a host starts after a crash that has damaged its files, and after a failed start of an earlier version" {
+@test "a host starts after a crash that has damaged its files, and after a cleaner has removed some" {
 	make_cluster n1
 	start_host n1
 	cp n1/run/started started
 	stop_host n1
-	# The earlier version wrote this file before the metrics.
 	rm n1/run/metrics
 	cp started n1/run/started
 	start_host n1

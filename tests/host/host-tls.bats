@@ -32,8 +32,6 @@ are_connected() { on_host n1 -t 2s --to n2 status && on_host n2 -t 2s --to n1 st
 
 has_exited() { ! kill -0 "$1" 2>/dev/null; }
 
-is_locked() { [ -e "$1" ] && ! flock --shared --nonblock "$1" true; }
-
 # list_socats PID: prints the socat processes among the descendants of that process.
 list_socats() {
 	local parents=$1
@@ -114,23 +112,6 @@ served_serial() {
 	has_reply 1
 	sed -i '/^host n2 /d' n1/host
 	faultline-host -f n1/host reload
-	eventually has_exited "$held"
-}
-
-# After a package upgrade, the running listener of 0.4.0 executes the new script without the operand `direct`.
-@test "a listener of an earlier version gets a relay, which ends with the peer's link" {
-	make_cluster n1
-	echo "host n2 $(address_of n2)" >>n1/host
-	start_host n1
-	on_host n1 --to n1 status
-	flock --no-fork n1/run/host-n2 sleep 600 3>&- & # as the link of that version does
-	started+=($!)
-	link=$!
-	eventually is_locked n1/run/host-n2
-	FAULTLINE_RUN=$PWD/n1/run FAULTLINE_PEERS_OPENSSL_X509_COMMONNAME=n2 hold 'EXEC:faultline-host accept'
-	has_reply 1
-	assert_equal "$(count_socats "$held")" 1
-	kill "$link"
 	eventually has_exited "$held"
 }
 

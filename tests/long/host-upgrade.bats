@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A cluster with TLS, rules and the Redis port goes from 0.5.0 or 0.6.0 to this version and back, one host at a time.
+# A cluster with TLS, rules and the Redis port goes from 0.7.0 to this version and back, one host at a time.
 # bats file_tags=tool:faultline-host,tier:long,slow,unsanitized
 # inputs: build/bin build/share tests/host .git
 # shellcheck disable=SC2016,SC2030,SC2031,SC2154  # host.bash sets the ports and `started`
@@ -9,14 +9,14 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load ../host/pool.bash
 
-# build_older COMMIT: sets `older` to the directory of that release.
+# Sets `older` to the directory of 0.7.0.
 build_older() {
-	local top=$BATS_TEST_DIRNAME/../..
-	older=${XDG_CACHE_HOME:-$HOME/.cache}/faultline/host-$1
-	git -C "$top" cat-file -e "$1" || skip "the history here lacks $1: 'git fetch --unshallow' gets it"
+	local top=$BATS_TEST_DIRNAME/../.. commit=c0feb976
+	older=${XDG_CACHE_HOME:-$HOME/.cache}/faultline/host-$commit
+	git -C "$top" cat-file -e $commit || skip "the history here lacks $commit: 'git fetch --unshallow' gets it"
 	[ ! -e "$older/built" ] || return 0
 	mkdir -p "$older"
-	git -C "$top" archive "$1" | tar -x -C "$older"
+	git -C "$top" archive $commit | tar -x -C "$older"
 	env -u MAKEFLAGS make -s -C "$older" -j "$(nproc)" BUILD=build SAN= WARN=-w CFLAGS='-O0 -pipe'
 	touch "$older/built"
 }
@@ -26,12 +26,13 @@ install_on() { cp -rL --remove-destination "$2"/{bin,share} "$1"; }
 
 start_installed() { PATH=$PWD/$1/bin:$PATH start_host "$1"; }
 
-# start_older RULE NAME...
+# start_older NAME...
 start_older() {
+	build_older
 	current=$(dirname "$(command -v netfault)")/..
-	PATH=$older/build/bin:$PATH make_redis_cluster "${@:2}"
-	for name in "${@:2}"; do
-		echo "$1" >>"$name/host"
+	PATH=$older/build/bin:$PATH make_redis_cluster "$@"
+	for name; do
+		echo 'allow alice write *' >>"$name/host"
 		install_on "$name" "$older/build"
 		start_installed "$name"
 	done
@@ -69,35 +70,16 @@ check_load() {
 	on_host n1 health
 }
 
-@test "a cluster of 0.6.0 with rules upgrades and downgrades under load" {
-	build_older c5b20c4e
-	start_older 'allow alice write *' n1 n2 n3
+@test "a cluster of 0.7.0 upgrades and downgrades under load, and no write fails or runs twice" {
+	start_older n1 n2 n3
 	start_load
 	roll "$current"
 	roll "$older/build"
 	check_load
 }
 
-@test "a cluster of 0.5.0 with rules upgrades under load, and no write fails or runs twice" {
-	build_older 964e10be
-	start_older 'allow alice write *' n1 n2 n3
-	start_load
-	roll "$current"
-	check_load
-}
-
-@test "a cluster of 0.5.0 without rules upgrades and downgrades under load" {
-	build_older 964e10be
-	start_older '' n1 n2 n3
-	start_load
-	roll "$current"
-	roll "$older/build"
-	check_load
-}
-
-@test "a running host of 0.5.0 serves and reloads with the new files, but refuses to reload a revocation" {
-	build_older 964e10be
-	start_older 'allow alice write *' n1 n2
+@test "a running host of 0.7.0 serves, reloads and revokes with the new files" {
+	start_older n1 n2
 	install_on n1 "$current"
 	start_pool
 	reload n1
@@ -114,6 +96,7 @@ check_load() {
 	eventually on_host n1 -t 2s --to n3 status
 	faultline-certs revoke alice
 	cp cluster/clients.pem n1/certs
-	run -2 reload n1
-	assert_output --partial 'a revocation needs a restart'
+	reload n1
+	eventually pool_is 0 served json
+	eventually pool_is 0 served redis
 }
