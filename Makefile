@@ -384,16 +384,14 @@ install-folders:
 	install -d $(DIRECTORIES:%=$(TO)/%) && \
 	if [ -n "$$missing" ]; then printf '%s\n' "$$missing"; fi >>$(CREATED)
 
-# Earlier versions installed the two shared objects.
 uninstall: uninstall-library  ## remove what install put there, and the folders that it made and that are empty
 	rm -f $(TOOLS:%=$(TO)/bin/%) $(PAGES:%=$(TO)/share/%) $(GUIDES:man/guide/%=$(TO)/$(GUIDE_DIR)/%)
 	for f in $(FUNCTIONS); do rm -f $(TO)/share/man/man3/$${f#*:}.3; done
-	rm -f $(TO)/lib/faultline/unsynced.so $(TO)/lib/faultline/virtual.so
 	rm -f $(patsubst %,$(TO)/%,$(BATS_TO) $(BATS_LINKS_TO) $(SCRIPTS_TO) $(SERVICES_TO) $(SHARED_TO))
 	rm -f $(COMPLETED:%=$(TO)/$(BASH_DIR)/%) $(COMPLETED:%=$(TO)/$(ZSH_DIR)/_%) $(COMPLETED:%=$(TO)/$(FISH_DIR)/%.fish)
 	@made=$$(cat $(CREATED) 2>/dev/null); \
 	rm -f $(CREATED); \
-	printf '%s\n' "$$made" $(patsubst %,$(call q,$(PREFIX))/%/faultline,include lib share share/doc) | sort -ru | \
+	printf '%s\n' "$$made" $(patsubst %,$(call q,$(PREFIX))/%/faultline,include share share/doc) | sort -ru | \
 	while IFS= read -r d; do \
 		[ -z "$$d" ] || rmdir $(call q,$(DESTDIR))"$$d" 2>/dev/null; \
 	done || true

@@ -147,12 +147,10 @@ groups:
           description: Writes that grow the state are refused unless a quorum of the nodes has enough space.
           runbook: man/guide/operations.md#faultlinedisklow
 
-      # Nodes before 0.6.0 report no advised space. The estimate for them assumes a snapshot as large as the state.
       - alert: FaultlineDiskFilling
         expr: |
           faultline:node:fresh and ignoring (cluster_id) (
-            faultline_disk_free_bytes < (faultline_disk_advised_bytes or 2 * faultline_disk_needed_bytes - faultline_log_bytes)
-              unless faultline_disk_low == 1
+            faultline_disk_free_bytes < faultline_disk_advised_bytes unless faultline_disk_low == 1
           )
         for: 5m
         labels:

@@ -43,8 +43,6 @@ setup() {
 	}
 	.
 	suites unsafe
-	# Earlier versions wrote no checksums.
-	rm $kept/.faultline-files
 	suites unsafe
 	assert_equal "$(echo $kept*)" $kept
 	echo mine | tee $kept/notes >$kept/files/g

@@ -121,8 +121,6 @@ assert_torn_down() {
 	}
 	.
 	suites NODES=2 again
-	# Earlier versions wrote no checksums.
-	rm $kept/.faultline-files
 	echo mine >$kept/notes
 	for _ in 1 2; do
 		suites NODES=1 again

@@ -37,8 +37,8 @@ def node(name: str, leader: str = 'n1', members: tuple[str, ...] = NAMES, **chan
     file = {TIMESTAMP: CLOCK, 'voters': always(len(members)), ELECTIONS: always(7), FLUSHES: f'0+99x{MINUTES}',
             FAST_FLUSHES: f'0+99x{MINUTES}', 'flush_in_progress_seconds': always(0.01),
             CERTIFICATE: always(31 * DAY), BACKUP: always(0), 'checksum_mismatch': always(0),
-            'disk_low': always(0), 'disk_free_bytes': always(200), 'disk_needed_bytes': always(100),
-            'log_bytes': always(0), 'damaged_files_total': always(0), 'repair_pending': always(0),
+            'disk_low': always(0), 'disk_free_bytes': always(200), 'disk_advised_bytes': always(200),
+            'damaged_files_total': always(0), 'repair_pending': always(0),
             'memory_low': always(0), 'memory_used_bytes': always(79), 'memory_budget_bytes': always(100)}
     file[f'leader{{leader="{leader}"}}' if leader else 'leader'] = always(1 if leader else 0)
     for member in members:
@@ -209,15 +209,10 @@ def storage_cases() -> list[dict[str, Any]]:
              {4: '', 6: 'RevocationMissing'}),
         case('only one host has a revocation list', cluster(n2=node('n2', revocation_lists_checksum=always(6))),
              {4: '', 6: 'RevocationMissing'}),
-        case('only one host supports revocation lists, and has none',
+        case('a missing checksum of revocation lists equals that of no lists',
              cluster(n2=node('n2', revocation_lists_checksum=always(0))), {}),
         case('a host refuses remote clients', cluster(n2=node('n2', refusing_clients=f'1+0x4 {always(0)}')),
              {1: '', 3: 'HostRefusesClients:n2', 6: ''}),
-        case('the log takes space until the next snapshot',
-             cluster(n2=node('n2', disk_free_bytes=always(110), log_bytes=always(90))), {}),
-        case('a growing store has no snapshot, so its log cannot be freed',
-             cluster(n2=node('n2', disk_free_bytes=always(150), log_bytes=always(100), disk_advised_bytes=always(200))),
-             {4: '', 6: 'DiskFilling:n2'}),
         case('a snapshot briefly takes space', cluster(n2=node('n2', disk_free_bytes=f'200 150 {always(200)}')), {}),
         case('a replica differs until it is replaced', cluster(n3=node('n3', checksum_mismatch=f'0 0 1 1 {always(0)}')),
              {1: '', 2: 'ChecksumMismatch:n3', 4: ''}),

@@ -92,17 +92,12 @@ prototypes() {
 }
 
 # C rejects a second declaration with another type.
-@test "every function of 0.2.0 to 0.6.0 has the same type" {
-	git -C "$top" cat-file -e '92190e2^{commit}' || skip "the history lacks 0.2.0: run 'git fetch --unshallow'"
+@test "every function of 0.7.0 has the same type" {
+	git -C "$top" cat-file -e 'c0feb976^{commit}' || skip "the history lacks 0.7.0: run 'git fetch --unshallow'"
 	for module in raft paxos ring fault lin; do
 		{
 			echo "#include <faultline/$module.h>"
-			prototypes 92190e2 $module
-			# In 0.3.0, these two lack a const.
-			prototypes aa330d5f $module | grep -vE 'fault_net_(in_force|list)\('
-			prototypes bef8e5e5 $module
-			prototypes 964e10be $module
-			prototypes c5b20c4e $module
+			prototypes c0feb976 $module
 			echo 'int main(void) { return 0; }'
 		} >program.c
 		assert [ "$(wc -l <program.c)" -gt 4 ]

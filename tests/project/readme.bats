@@ -196,6 +196,6 @@ check_table_of_rules() {
 
 @test "no document names a commit" {
 	cd "$top"
-	run grep -rnE '\b(47ae399|92190e2|aa330d5f|bef8e5e5|964e10be|c5b20c4e)' README.md cmd lib man tests --include='*.md' --include='*.[1-9]'
+	run grep -rnE '\b(47ae399|92190e2|aa330d5f|bef8e5e5|964e10be|c5b20c4e|c0feb976)' README.md cmd lib man tests --include='*.md' --include='*.[1-9]'
 	[ "$status" -eq 1 ]
 }

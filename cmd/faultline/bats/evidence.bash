@@ -9,32 +9,15 @@ faultline_list_evidence() {
 		\( -type f -exec sha256sum -z {} + -o -printf '%-64y  %p\0' \) 2>/dev/null | LC_ALL=C command sort -z
 }
 
-# Prints the paths of the evidence in a directory of a version before 0.6.0, which wrote no checksums.
-faultline_unmarked_evidence() {
-	local _name
-	if [ -f message ] && command grep -q '^faultline: kept in ' message; then
-		# The message was written last, and lists the files.
-		command sed -n '2,/^faultline: /s|^  |./|p; $s|^faultline: the report is .*|./index.html|p' message | while IFS= read -r _name; do
-			[ -L "$_name" ] || [ "$_name" -nt message ] || printf '%s\0' "$_name"
-		done
-		printf './message\0'
-	elif [[ $PWD == *.crash && -d files && -f stdout && -f stderr ]]; then
-		command find ./files ./index.html ./journal ./stdin ./stdout ./stderr \
-			! -newerct "@$(($(command stat -c %Z stderr) + 10))" -print0 2>/dev/null
-	fi
-}
-
 # faultline_remove_evidence DIRECTORY: removes the unchanged evidence, and then the directory if it is empty.
 faultline_remove_evidence() {
 	[ -d "$1" ] && [ ! -L "$1" ] || return 0
 	(
-		builtin cd -- "$1" || exit
-		if [ -f .faultline-files ]; then
+		builtin cd -- "$1" && [ -f .faultline-files ] || exit
+		{
 			faultline_list_evidence | LC_ALL=C command comm -z -12 - .faultline-files | command cut -z -c 67-
 			printf './.faultline-files\0'
-		else
-			faultline_unmarked_evidence
-		fi | LC_ALL=C command sort -zr | command xargs -0 -r rm -df --
+		} | LC_ALL=C command sort -zr | command xargs -0 -r rm -df --
 	) 2>/dev/null || true
 	command rmdir -- "$1" 2>/dev/null || true
 }
