@@ -88,7 +88,7 @@ static bool split_line(struct wire_text line, struct ring_key *key, struct wire_
 static void warn_of_unknown(struct identify *id, struct wire_text owner)
 {
 	const int shown = owner.len < RING_NAME_BYTES_MAX ? (int)owner.len : RING_NAME_BYTES_MAX;
-	const uint64_t hash = siphash((const uint8_t[16]){ 0 }, owner.p, owner.len);
+	const uint64_t hash = siphash((const uint8_t[16]){}, owner.p, owner.len);
 
 	if (id->unknown.count == UNKNOWN_SHOWN_MAX || numbering_find(&id->unknown, hash) != INDEX_NONE)
 		return;

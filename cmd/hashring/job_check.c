@@ -89,10 +89,10 @@ static void check_stream(const struct job *j)
 static void check_outputs(const struct job *j)
 {
 	const struct { bool given; const char *option; } modes[] = {
-		{ j->stats, "--stats" }, { j->diff, "--diff" }, { j->explain != NULL, "--explain" },
+		{ j->stats, "--stats" }, { j->diff, "--diff" }, { j->explain != nullptr, "--explain" },
 		{ j->draw && !j->diff, "--draw" }, { j->split && !j->diff, "--split" }, { j->update, "--update" },
 	};
-	const char *report = NULL;
+	const char *report = nullptr;
 
 	for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {
 		if (modes[i].given && report)

@@ -48,7 +48,7 @@ static void digest_of(const char *path, bool file, uint8_t digest[32])
 	uint8_t block[READ_BYTES];
 	ssize_t n = -1;
 
-	crypto_generichash_init(&state, NULL, 0, 32);
+	crypto_generichash_init(&state, nullptr, 0, 32);
 	while (fd >= 0 && (n = flow_read(fd, block, sizeof block)) > 0)
 		crypto_generichash_update(&state, block, (size_t)n);
 	crypto_generichash_final(&state, digest, 32);
@@ -65,7 +65,7 @@ static bool has_changed(struct reload *r)
 	struct stat st;
 
 	if (stat(r->path, &st))
-		st = (struct stat){ 0 };
+		st = (struct stat){};
 	if (same_file(&st, &r->seen) && !r->young)
 		return false;
 	r->seen = st;

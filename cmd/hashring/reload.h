@@ -13,7 +13,7 @@ struct reload {
 	const struct fleet_conf *conf;
 	struct fleet *fleet;            /* the current nodes: one of room[] */
 	struct fleet room[2];
-	const char *path;               /* the state file, or else the node file; NULL: no reloading */
+	const char *path;               /* the state file, or else the node file; nullptr: no reloading */
 	struct stat seen;               /* the file at the last check; all zero if it was missing */
 	bool young;                     /* changed so recently that `seen` could miss another change */
 	uint8_t digest[32];             /* of its text */

@@ -65,7 +65,7 @@ static void reply_error(struct proxy *p, struct wire_text src, struct wire_text 
 		wire_refuse(&p->out, p->id, src, msg_id, failure);
 }
 
-/* Refuses an invalid line (`why` is NULL) or the start of an overlong one.  Either may still name its sender. */
+/* Refuses an invalid line (`why` is nullptr) or the start of an overlong one.  Either may still name its sender. */
 static void refuse_line(struct proxy *p, const char *text, size_t len, const char *why)
 {
 	struct wire_line line;
@@ -92,7 +92,7 @@ static void refuse_request(struct proxy *p, const struct request *r, struct wire
 static void refuse_type(struct proxy *p, const struct request *r)
 {
 	const struct nodes *nodes = &p->reload.fleet->state.nodes;
-	struct buf why = { 0 };
+	struct buf why = {};
 	char type[WIRE_NAME_BYTES_MAX + 1];
 
 	if (!wire_string(&r->part[REQUEST_TYPE].value, type, WIRE_NAME_BYTES_MAX))
@@ -125,7 +125,7 @@ static void handle_network(struct proxy *p, const struct request *r)
 
 static void handle_shards(struct proxy *p, const struct request *r)
 {
-	struct buf fields = { 0 };
+	struct buf fields = {};
 	struct wire_line line;
 	const char *why;
 
@@ -147,7 +147,7 @@ static void handle_line(struct proxy *p, const char *line, size_t len)
 	enum wire_code code;
 
 	if (!place_read(&r, &p->place, line, len)) {
-		refuse_line(p, line, len, NULL);
+		refuse_line(p, line, len, nullptr);
 		return;
 	}
 	if (wire_is(&r.part[REQUEST_SRC].value, "net")) {

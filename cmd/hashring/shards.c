@@ -9,7 +9,7 @@ void shard_map_release(struct shard_map *map)
 {
 	buf_release(&map->list);
 	free(map->of_slot);
-	*map = (struct shard_map){ 0 };
+	*map = (struct shard_map){};
 }
 
 /* --- The map --- */
@@ -52,7 +52,7 @@ static uint32_t compute_version(const struct shard_map *map, const struct nodes 
 	unsigned char digest[crypto_generichash_BYTES];
 	uint32_t version = 0;
 
-	crypto_generichash(digest, sizeof(digest), (const unsigned char *)map->list.at, map->list.len, NULL, 0);
+	crypto_generichash(digest, sizeof(digest), (const unsigned char *)map->list.at, map->list.len, nullptr, 0);
 	for (size_t i = 0; i < sizeof(version); i++)
 		version = version << 8 | digest[i];
 	for (uint32_t i = 0; i < groups->n; i++)
@@ -97,7 +97,7 @@ const char *shard_map_reply(struct shard_map *map, struct place *place, const st
 {
 	uint64_t slots = place->needs ? ring_points(place->fleet->ring) : 0;
 	struct wire_value keys;
-	struct wire_walk walk = { 0 };
+	struct wire_walk walk = {};
 
 	wire_line_body(WIRE_NAMES("keys"), request, &keys);
 	if (keys.kind && !wire_walk_init(&walk, keys.json))
@@ -112,5 +112,5 @@ const char *shard_map_reply(struct shard_map *map, struct place *place, const st
 	else
 		buf_add(fields, map->list.at, map->list.len);
 	buf_putc(fields, ']');
-	return NULL;
+	return nullptr;
 }

@@ -13,14 +13,14 @@
 struct shard_map {
 	struct buf list;                /* the elements of the field `shards` */
 	uint32_t count;
-	uint32_t *of_slot;              /* NULL without --needs */
+	uint32_t *of_slot;              /* nullptr without --needs */
 	uint32_t version;
 };
 
 /* Call also when the nodes have changed. */
 void shard_map_release(struct shard_map *);
 
-/* Appends the fields of the reply and returns NULL, or returns why the request is refused. */
+/* Appends the fields of the reply and returns nullptr, or returns why the request is refused. */
 const char *shard_map_reply(struct shard_map *, struct place *, const struct wire_line *request, struct buf *fields);
 
 #endif

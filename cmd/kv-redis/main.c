@@ -20,21 +20,21 @@ static const uint64_t DEFAULT_TIMEOUT_NS = 5 * SECOND_NS;
 
 static const struct opt options[] = {
 	{ 's', "server", "ADDR", "connect to the cluster at unix:PATH or tcp:HOST:PORT; list several addresses with commas "
-	  "(default: $FAULTLINE_SERVER)", OPT_TEXT, NULL, NULL },
+	  "(default: $FAULTLINE_SERVER)", OPT_TEXT, nullptr, nullptr },
 	{ OPT_LISTEN, "listen", "ADDR", "accept Redis clients at unix:PATH or tcp:HOST:PORT; may be repeated (default: serve "
-	  "one client on standard input and output)", OPT_TEXT, NULL, NULL },
-	{ 't', "timeout", "T", "fail a command after T without a reply from the cluster (default: 5s)", OPT_TEXT, NULL, NULL },
-	{ OPT_NO_SCRIPTS, "no-scripts", NULL, "refuse EVAL, EVALSHA and SCRIPT; Lua scripts are for trusted clients only",
-	  OPT_TEXT, NULL, NULL },
-	{ OPT_ISOLATE, "isolate", NULL, "give up all access to files, other processes and other sockets; needs Unix sockets "
-	  "for --server and --listen", OPT_TEXT, NULL, NULL },
-	{ OPT_CHECK_ISOLATION, "check-isolation", NULL, "check that this system supports --isolate, and exit", OPT_TEXT, NULL, NULL },
+	  "one client on standard input and output)", OPT_TEXT, nullptr, nullptr },
+	{ 't', "timeout", "T", "fail a command after T without a reply from the cluster (default: 5s)", OPT_TEXT, nullptr, nullptr },
+	{ OPT_NO_SCRIPTS, "no-scripts", nullptr, "refuse EVAL, EVALSHA and SCRIPT; Lua scripts are for trusted clients only",
+	  OPT_TEXT, nullptr, nullptr },
+	{ OPT_ISOLATE, "isolate", nullptr, "give up all access to files, other processes and other sockets; needs Unix sockets "
+	  "for --server and --listen", OPT_TEXT, nullptr, nullptr },
+	{ OPT_CHECK_ISOLATION, "check-isolation", nullptr, "check that this system supports --isolate, and exit", OPT_TEXT, nullptr, nullptr },
 };
 
 static const struct opt_guess guesses[] = {
 	{ "--port -p --bind --unixsocket --socket", "use --listen tcp:127.0.0.1:6379 or --listen unix:PATH" },
 	{ "--requirepass --password --tls-port", "kv-redis has no passwords or TLS; put a TLS proxy in front of --listen" },
-	{ 0 },
+	{},
 };
 
 static const struct opt_tool tool = {
@@ -66,7 +66,7 @@ struct setup {
 	bool is_isolated;
 };
 
-__attribute__((noreturn))
+[[noreturn]]
 static void check_isolation(void)
 {
 	confinement_close_inherited();

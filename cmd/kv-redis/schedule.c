@@ -25,7 +25,7 @@ void schedule_gather(struct server *s)
 	const struct timespec gap = link_timespec(GATHER_GAP_NS);
 
 	while (s->ready_count && s->ready_count < s->gather.ready_count && monotonic_ns() < s->gather.until_ns &&
-	       ppoll(&events, 1, &gap, NULL) > 0)
+	       ppoll(&events, 1, &gap, nullptr) > 0)
 		server_handle_events(s);
 }
 

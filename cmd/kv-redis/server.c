@@ -200,7 +200,7 @@ static void accept_connections(struct server *s)
 {
 	for (size_t i = 0; i < s->listeners->open; i++) {
 		for (int fd, n = 0; n < EVENTS; n++) {
-			fd = accept4(s->listeners->fd[i], NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+			fd = accept4(s->listeners->fd[i], nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
 			if (fd < 0)
 				break;
 			if (s->statistics.connections >= s->statistics.connections_max) {
@@ -337,7 +337,7 @@ static void open_stdio(struct server *s)
 	s->stdio = add_connection(s, in, out);
 }
 
-__attribute__((noreturn))
+[[noreturn]]
 static void finish_stdio(const struct server *s)
 {
 	const struct redis_session *session = &s->stdio->session;
@@ -370,8 +370,8 @@ static void await_events(struct server *s, const sigset_t *stop_signals)
 		return;
 	sigprocmask(SIG_BLOCK, stop_signals, &mask);
 	if (!stop_signal)
-		ppoll(fds, 2, has_timer ? &interval : NULL, &mask);
-	sigprocmask(SIG_SETMASK, &mask, NULL);
+		ppoll(fds, 2, has_timer ? &interval : nullptr, &mask);
+	sigprocmask(SIG_SETMASK, &mask, nullptr);
 	if (fds[1].revents)
 		backend_drain(s->backend);
 }

@@ -12,7 +12,7 @@
 #include "cmd/kv-redis/process/listener.h"
 
 /* Serves the listeners, or standard input and output if there are none, and then exits. */
-__attribute__((noreturn))
+[[noreturn]]
 void redis_server_run(struct backend *, struct listeners *, bool scripts_are_disabled, uint64_t memory_bytes);
 
 #endif

@@ -10,7 +10,7 @@
 struct server {
 	int epoll;
 	struct listeners *listeners;
-	struct redis_connection *stdio;         /* or NULL */
+	struct redis_connection *stdio;         /* or nullptr */
 	struct linked_queue open, ready, finished;
 	size_t ready_count;
 	struct { size_t ready_count; uint64_t until_ns; } gather;       /* the two conditions that end it */

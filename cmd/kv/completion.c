@@ -15,7 +15,7 @@ static const uint64_t PATIENCE_NS = 250 * MS_NS;
 /* A hard limit, because a host name lookup may take longer than a user will wait. */
 enum { LIMIT_S = 1 };
 
-__attribute__((noreturn))
+[[noreturn]]
 static void give_up(int signal)
 {
 	(void)signal;
@@ -24,7 +24,7 @@ static void give_up(int signal)
 
 static void offer_word(const char *word)
 {
-	opt_offer(word, NULL);
+	opt_offer(word, nullptr);
 }
 
 /* Offers the links between a node or server and the clients. */
@@ -33,9 +33,9 @@ static void offer_links(const char *node)
 	char link[WIRE_NAME_BYTES_MAX + sizeof("client<>")];
 
 	snprintf(link, sizeof(link), "client>%s", node);
-	opt_offer(link, NULL);
+	opt_offer(link, nullptr);
 	snprintf(link, sizeof(link), "%s>client", node);
-	opt_offer(link, NULL);
+	opt_offer(link, nullptr);
 }
 
 /* Offers the strings of an array, or the first string of each pair in it. */
@@ -43,7 +43,7 @@ static void offer_all(struct wire_value array, void (*offer)(const char *))
 {
 	struct wire_walk walk;
 	struct wire_value element;
-	struct buf word = { 0 };
+	struct buf word = {};
 
 	if (array.kind != WIRE_OTHER || !wire_walk_init(&walk, array.json))
 		return;
@@ -77,7 +77,7 @@ static bool offer_from_reply(struct command *c, const char *to, struct request *
 
 static void offer_keys(struct command *c, const char *begun)
 {
-	static const char *const items[] = { "items", NULL };
+	static const char *const items[] = { "items", nullptr };
 	struct request r = { .type = "list" };
 
 	request_flag(&r, "stale", true);
@@ -90,7 +90,7 @@ static void offer_keys(struct command *c, const char *begun)
 /* The router also knows nodes that are not members yet, but not every address leads to a router. */
 static void offer_nodes(struct command *c, void (*offer)(const char *))
 {
-	static const char *const nodes[] = { "nodes", NULL }, *const members[] = { "voters", "learners", NULL };
+	static const char *const nodes[] = { "nodes", nullptr }, *const members[] = { "voters", "learners", nullptr };
 
 	if (!offer_from_reply(c, "net", &(struct request){ .type = "nodes" }, nodes, offer))
 		(void)offer_from_reply(c, "*", &(struct request){ .type = "status" }, members, offer);
@@ -105,7 +105,7 @@ static void offer_faults(void)
 /* Only the nodes of a cluster have a leader, and they reply to status. */
 static void offer_leader(struct command *c, const char *fault, void (*offer)(const char *))
 {
-	static const char *const none[] = { NULL };
+	static const char *const none[] = { nullptr };
 
 	for (size_t i = 0; plan_command(i); i++)
 		if (!strcmp(plan_command(i)->name, fault) && !opt_is_among("heal calm", fault) &&
@@ -123,7 +123,7 @@ static bool is_one(const char *what, const char *const *words)
 /* NAME is a key if it names a lock, but not if it names a lease. */
 static bool is_key(const struct opt_asked *asked)
 {
-	static const char *const keys[] = { "K", "P", "PREFIX", NULL }, *const of_locks[] = { "lock", "elect", "leader", NULL };
+	static const char *const keys[] = { "K", "P", "PREFIX", nullptr }, *const of_locks[] = { "lock", "elect", "leader", nullptr };
 
 	return is_one(asked->what, keys) ||
 	       (!strcmp(asked->what, "NAME") && asked->operands && is_one(asked->operand[0], of_locks));
@@ -137,7 +137,7 @@ static bool is_link(const struct opt_asked *asked)
 
 void command_offer(struct command *c, const struct opt_asked *asked)
 {
-	static const char *const nodes[] = { "NODE", "FAULT", NULL };
+	static const char *const nodes[] = { "NODE", "FAULT", nullptr };
 	void (*offer)(const char *) = is_link(asked) ? offer_links : offer_word;
 
 	signal(SIGALRM, give_up);

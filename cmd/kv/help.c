@@ -33,12 +33,12 @@ const struct opt_guess help_guesses[] = {
 	{ "restore", "a new cluster restores a backup with raft-node --restore FILE; see faultline-recovery(7)" },
 	{ "log logs", "the nodes log to the standard error of netfault" },
 	{ "version", "use --version" },
-	{ 0 },
+	{},
 };
 
 static const struct {
 	const char *command, *examples;
-	const char *note;               /* a paragraph before the examples, or NULL */
+	const char *note;               /* a paragraph before the examples, or nullptr */
 } pages[] = {
 	{ "get", .examples = "kv put color red\nkv get color  # prints red" },
 	{ "put", .examples = "kv put color red\nkv put session alice --ttl 30s" },
@@ -85,7 +85,7 @@ static const struct {
 
 static void print_fault_names(void)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	buf_puts(&text, "The faults are ");
 	net_list_faults(&text);
@@ -115,7 +115,7 @@ void help_explain(const char *command, bool is_brief)
 static void refuse_bare_fault(const char *kv, char **words)
 {
 	const struct opt_command *fault = opt_command_alias(net_command, words[0]);
-	struct buf line = { 0 };
+	struct buf line = {};
 	size_t count = 0;
 
 	/* A bare `kv start` more likely means the whole cluster. */
@@ -133,12 +133,12 @@ static void refuse_bare_fault(const char *kv, char **words)
 /* Refuses `kv join n4 n5` and `kv join n4,n5`, and the same for leave. */
 static void refuse_several_nodes(const char *kv, char **words)
 {
-	struct buf line = { 0 };
+	struct buf line = {};
 
 	if (!words[1] || (!words[2] && !strchr(words[1], ',')))
 		return;
 	for (char **operand = words + 1; *operand; operand++) {
-		for (const char *name = strtok(*operand, ", "); name; name = strtok(NULL, ", ")) {
+		for (const char *name = strtok(*operand, ", "); name; name = strtok(nullptr, ", ")) {
 			if (wire_name_wrong(name) || strchr(name, ':'))
 				die_usage("%s takes NODE, which is a name such as n4; see 'kv help %s'", words[0], words[0]);
 			buf_printf(&line, "%s%s %s", line.len ? " && " : "", kv, words[0]);
@@ -152,7 +152,7 @@ static void refuse_several_nodes(const char *kv, char **words)
 
 void help_check_guess(const struct opt_tool *tool, const struct buf *servers, char **words)
 {
-	struct buf list = { 0 }, kv = { 0 };
+	struct buf list = {}, kv = {};
 
 	buf_add(&list, servers->at, servers->len);
 	buf_putc(&list, '\0');

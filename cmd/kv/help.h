@@ -12,7 +12,7 @@ void help_explain(const char *command, bool is_brief);
 
 /*
  * Exits with a usage error that has the right command, if the words are a usual wrong guess.  `words` are the command and
- * its operands, and end with NULL.  `servers` has the arguments of -s, and may be empty.
+ * its operands, and end with nullptr.  `servers` has the arguments of -s, and may be empty.
  */
 void help_check_guess(const struct opt_tool *, const struct buf *servers, char **words);
 

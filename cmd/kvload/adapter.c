@@ -60,7 +60,7 @@ void adapter_ask(struct load *l, struct client *c)
 {
 	const struct load_options *o = l->options;
 	char number[48], **word = o->argv + o->argc;
-	struct spawn s = { .argv = o->argv, .more = (char *[]){ number, NULL }, .in = o->stay ? SPAWN_PIPE : SPAWN_NULL,
+	struct spawn s = { .argv = o->argv, .more = (char *[]){ number, nullptr }, .in = o->stay ? SPAWN_PIPE : SPAWN_NULL,
 			   .out = SPAWN_PIPE, .own_group = true, .death_signal = SIGKILL };
 
 	snprintf(number, sizeof(number), "FAULTLINE_CLIENT=%ju", (uintmax_t)client_number(l, c));
@@ -70,7 +70,7 @@ void adapter_ask(struct load *l, struct client *c)
 		word++;
 	if (!c->adapter.pid && (errno = spawn_start(&s, &c->adapter)))
 		die(errno == ENOENT || errno == EACCES ? EXIT_USAGE : EXIT_SYSTEM, "cannot run adapter '%s': %s",
-		    *o->argv, script_strerror(*o->argv, NULL, errno));
+		    *o->argv, script_strerror(*o->argv, nullptr, errno));
 	/* If the write fails, the operation ends with the adapter's exit or with the timeout. */
 	if (o->stay)
 		dprintf(c->adapter.in, "%s\n", l->out.at + 1);
@@ -124,7 +124,7 @@ static const char *skip_space(const char *text)
 	return text + strspn(text, " \t\r\n");
 }
 
-/* Copies a list such as `[1, 2]`, `[1 2]` or `null` as terminated JSON.  Returns its end, or NULL if it is invalid. */
+/* Copies a list such as `[1, 2]`, `[1 2]` or `null` as terminated JSON.  Returns its end, or nullptr if it is invalid. */
 static const char *parse_list(const char *text, struct buf *json)
 {
 	uint64_t element;
@@ -135,16 +135,16 @@ static const char *parse_list(const char *text, struct buf *json)
 		return text + strlen("null");
 	}
 	if (*text != '[')
-		return NULL;
+		return nullptr;
 	buf_putc(json, '[');
 	for (text = skip_space(text + 1); *text != ']'; text = skip_space(text)) {
 		if (json->len > 1) {
 			buf_putc(json, ',');
 			text = skip_space(text + (*text == ','));
 		}
-		text = digits_read(text, NULL, &element);
+		text = digits_read(text, nullptr, &element);
 		if (!text || element > WIRE_NUMBER_MAX)
-			return NULL;
+			return nullptr;
 		buf_u64(json, element);
 	}
 	buf_add(json, "]", sizeof("]"));
@@ -205,7 +205,7 @@ static struct answer take_result(struct load *l, struct client *c, const char *t
 	l->value.len = 0;
 	buf_puts(&l->value, set ? "[" : "");
 	while (*(text += strspn(text, set ? " \t\r\n,[]" : " \t\r\n"))) {
-		text = digits_read(text, NULL, &seen.to);
+		text = digits_read(text, nullptr, &seen.to);
 		if (!text || seen.to > WIRE_NUMBER_MAX || (count && !set) || no_number)
 			reject(l, c, set ? "expected whole numbers" : reads ? "expected one whole number or nothing" :
 			       expected_outcomes(&c->op));
@@ -256,7 +256,7 @@ static struct answer take_mismatch(struct load *l, struct client *c)
 /* Exits if the adapter's exit status shows that it cannot run.  An interpreter exits with 2 at a stray CR. */
 static void check_started(struct load *l, int code)
 {
-	const char *why = code == EXIT_USAGE || code == SHELL_NOT_FOUND ? script_fault(*l->options->argv, NULL) : NULL;
+	const char *why = code == EXIT_USAGE || code == SHELL_NOT_FOUND ? script_fault(*l->options->argv, nullptr) : nullptr;
 
 	if (!why && code != SHELL_NOT_FOUND)
 		return;
@@ -298,7 +298,7 @@ static void take_reply(struct load *l, struct client *c, int status)
 	}
 	c->reply.len = 0;
 	if (answer.code == ANSWER_OK && acquires(&c->op))
-		lock_take(l, c, answer.read.p ? &answer.token : NULL);
+		lock_take(l, c, answer.read.p ? &answer.token : nullptr);
 	else
 		operation_take_code(l, c, &answer);
 }
@@ -308,7 +308,7 @@ static void take_output(struct load *l, struct client *c)
 {
 	char *fresh = buf_room(&c->reply, LINE_READ_BYTES + 1);
 	ssize_t got = c->exiting ? 0 : read(c->adapter.out, fresh, LINE_READ_BYTES);
-	const char *newline = l->options->stay && got > 0 ? memchr(fresh, '\n', (size_t)got) : NULL;
+	const char *newline = l->options->stay && got > 0 ? memchr(fresh, '\n', (size_t)got) : nullptr;
 
 	if (got <= 0 && !c->exiting && !l->options->stay) {
 		close(c->adapter.out);

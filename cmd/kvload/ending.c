@@ -48,7 +48,7 @@ static void start_probe(struct load *l, struct prober *p)
 {
 	const bool has_suspect = l->failed_writes >= SUSPECT_FAILURES;
 
-	p->probing = workload_probe(l->workload, &p->client->op, p->successes, has_suspect ? &l->failed_key : NULL);
+	p->probing = workload_probe(l->workload, &p->client->op, p->successes, has_suspect ? &l->failed_key : nullptr);
 	p->done = !p->probing;
 	p->attempts++;
 	if (p->probing)
@@ -124,7 +124,7 @@ static void probe(struct load *l, uint64_t start_ns, const sigset_t *signals)
 	const uint32_t lanes = l->lanes ? l->lanes : 1;
 	struct probing all = { .load = l, .count = l->options->clients / lanes, .brief_ns = l->now + PROBE_MS * LOAD_MS };
 
-	if (!workload_probe(l->workload, &l->finder->op, 0, NULL))
+	if (!workload_probe(l->workload, &l->finder->op, 0, nullptr))
 		return;
 	all.limit_ns = latest(earlier(l->now, start_ns + patience_ns) + patience_ns, all.brief_ns);
 	all.prober = must_calloc(all.count, sizeof(*all.prober));
@@ -162,7 +162,7 @@ static const char *end_adapters(struct load *l, const sigset_t *signals)
 	static char trouble[160];
 	const struct workload_options *w = &l->options->workload;
 	const uint64_t start_ns = l->now;
-	const char *why = NULL;
+	const char *why = nullptr;
 
 	if (has_writes(w) && !l->writes)
 		why = PHRASE_NO_WRITE ", so the run proves nothing";
@@ -176,7 +176,7 @@ static const char *end_adapters(struct load *l, const sigset_t *signals)
 		probe(l, start_ns, signals);
 	snprintf(trouble, sizeof(trouble), "%s%s%s", why ? why : "", l->failure ? "; the adapter last " : "",
 		 l->failure ? l->failure : "");
-	return why && !load_stopped ? trouble : NULL;
+	return why && !load_stopped ? trouble : nullptr;
 }
 
 static void end_at_nodes(struct load *l, const sigset_t *signals)
@@ -202,5 +202,5 @@ const char *ending_run(struct load *l, const sigset_t *signals)
 	if (l->options->exec)
 		return end_adapters(l, signals);
 	end_at_nodes(l, signals);
-	return NULL;
+	return nullptr;
 }

@@ -11,7 +11,7 @@
 #include "cmd/kvload/load.h"
 
 struct leftovers {
-	uint8_t *changes;               /* by key: the changes that have started, up to 2; NULL: nothing is checked */
+	uint8_t *changes;               /* by key: the changes that have started, up to 2; nullptr: nothing is checked */
 	uint64_t least, most;           /* the range of the numbers that those changes write */
 	bool found;
 };

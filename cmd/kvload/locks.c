@@ -60,7 +60,7 @@ static void tell_expiry(struct load *l, const struct client *c, enum history_lin
 			     .client = c->op.client };
 
 	if (c->fenced)
-		operation_tell(l, &expiry, c->witness, type, NULL);
+		operation_tell(l, &expiry, c->witness, type, nullptr);
 }
 
 /* Without fencing tokens, only overlapping holders reveal a broken lock, so an adapter's lock is held for a while. */
@@ -82,7 +82,7 @@ void lock_take(struct load *l, struct client *c, const uint64_t *token)
 	c->fenced = token;
 	c->op.to = token ? *token : 0;
 	a.read.len = (size_t)snprintf(text, sizeof(text), "%ju", (uintmax_t)c->op.to);
-	operation_tell(l, &c->op, c->process, HISTORY_LINE_OK, token ? &a : NULL);
+	operation_tell(l, &c->op, c->process, HISTORY_LINE_OK, token ? &a : nullptr);
 	if (c->op.stage == LOCK_QUEUED)
 		end_watch(l, c);
 	c->op.stage = LOCK_HELD;

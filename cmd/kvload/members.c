@@ -141,6 +141,6 @@ void members_assign(struct load *l, uint32_t lanes, const sigset_t *signals)
 	}
 	nodes = choose(m);
 	load_assign_clients(l, nodes->at, nodes->count, lanes);
-	l->members = NULL;
+	l->members = nullptr;
 	free(m);
 }

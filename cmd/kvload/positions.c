@@ -15,7 +15,7 @@ static const char *skip_separators(const char *text)
 /* Reads one number and the separators around it. */
 static bool parse_number(const char **text, uint64_t *number)
 {
-	const char *end = digits_read(skip_separators(*text), NULL, number);
+	const char *end = digits_read(skip_separators(*text), nullptr, number);
 
 	if (!end || *number > STREAM_POSITION_MAX)
 		return false;
@@ -36,7 +36,7 @@ static const char *parse_published(struct cursors *cursors, const struct op *op,
 		return "expected the position, one whole number up to 2^63 - 2";
 	cursors_record_position(cursors, op, position);
 	buf_u64(json, position);
-	return NULL;
+	return nullptr;
 }
 
 static const char *parse_compacted(struct cursors *cursors, const struct op *op, const char *text, struct buf *json, uint64_t *oldest)
@@ -45,7 +45,7 @@ static const char *parse_compacted(struct cursors *cursors, const struct op *op,
 		return "expected nothing after compacted, or the oldest available position";
 	cursors_record_compacted(cursors, op, *oldest);
 	buf_printf(json, "\"%s\"", compacted);
-	return NULL;
+	return nullptr;
 }
 
 /* A bracket inside a pair shows that the events have a third field, which would shift all later pairs. */
@@ -70,7 +70,7 @@ static const char *parse_events(struct cursors *cursors, const struct op *op, co
 		buf_printf(json, "%s[%ju,%ju]", comma, (uintmax_t)position, (uintmax_t)value);
 	}
 	buf_putc(json, ']');
-	return NULL;
+	return nullptr;
 }
 
 const char *positions_parse(struct cursors *cursors, const struct op *op, const char *text, struct buf *json, uint64_t *oldest)

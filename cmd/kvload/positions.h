@@ -7,7 +7,7 @@
 bool positions_is_compacted(const char *text);
 
 /*
- * Appends the result to `json`, and updates the cursors.  Returns NULL, or the form that the text should have had.
+ * Appends the result to `json`, and updates the cursors.  Returns nullptr, or the form that the text should have had.
  * Sets *oldest to the position that follows "compacted", if there is one.
  */
 const char *positions_parse(struct cursors *, const struct op *, const char *text, struct buf *json, uint64_t *oldest);

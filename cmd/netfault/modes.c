@@ -73,7 +73,7 @@ bool modes_lists(const char *list, const char *word)
 	return false;
 }
 
-/* Returns the first given option that is in the list, or NULL. */
+/* Returns the first given option that is in the list, or nullptr. */
 static const char *find(const struct net_word *given, const char *list)
 {
 	while (given->name && !modes_lists(list, given->name))
@@ -87,7 +87,7 @@ static const struct use *use_of(const char *option)
 		if (modes_lists(uses[i].options, option))
 			return &uses[i];
 	assert(!"each option has a row");
-	return NULL;
+	return nullptr;
 }
 
 static enum mode mode_of(const struct net_options *o, bool workload)

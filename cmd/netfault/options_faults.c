@@ -42,7 +42,7 @@ static void add_orders(struct net_setup *s, const struct opt_state *o, const str
 
 void net_setup_link(struct net_setup *s, const struct opt_state *o)
 {
-	struct fault_order order = { 0 };
+	struct fault_order order = {};
 	struct plan_error error;
 
 	if (plan_link(&order, o->argument, &error))
@@ -116,7 +116,7 @@ void net_warn_without_effect(const struct net_setup *s)
 		names[count++] = o->topology.peer[i].name;
 	for (size_t i = 0; i < s->orders && !warned; i++) {
 		const struct fault_order *order = &s->order[i];
-		const char *why = net_cuts_only_nodes(o) && !o->topology.is_hub ? plan_without_effect(order, names, count) : NULL;
+		const char *why = net_cuts_only_nodes(o) && !o->topology.is_hub ? plan_without_effect(order, names, count) : nullptr;
 
 		if (!why && order->at_ns > net_planned_end(o) && order->kind != FAULT_ORDER_HEAL && order->kind != FAULT_ORDER_CALM)
 			why = "this fault is due after the end of the run: increase --until";
@@ -191,7 +191,7 @@ static void check_orders(const struct net_setup *s)
 	struct net_options o = s->options;
 	struct network setup;
 
-	o.faults.trace = NULL;
+	o.faults.trace = nullptr;
 	network_open(&setup, &o, 0);
 	(void)network_close(&setup, 0, EXIT_DONE);
 }

@@ -157,7 +157,7 @@ static bool admit_message(struct paxos_driver *d, const struct wire_line *line, 
 
 static void receive_message(struct paxos_driver *d, const struct wire_line *line, struct outcome *outcome)
 {
-	struct wire_value chunk = { 0 };
+	struct wire_value chunk = {};
 	struct paxos_message m;
 	struct paxos_out out;
 

@@ -40,7 +40,7 @@ static struct paxos_options options_for_core(const struct node *node, const stru
 	return result;
 }
 
-/* Returns NULL, or why the node cannot start with these options. */
+/* Returns nullptr, or why the node cannot start with these options. */
 static const char *check_options(const struct node *node, const struct paxos_options *options)
 {
 	if (options->initial.count) {
@@ -61,7 +61,7 @@ void *paxos_driver_open(struct node *node, const struct node_options *options, c
 
 	*why = check_options(node, &core_options);
 	if (*why)
-		return NULL;
+		return nullptr;
 	d = must_calloc(1, sizeof(*d));
 	d->node = node;
 	d->core = paxos_new(&core_options, node_now(node));

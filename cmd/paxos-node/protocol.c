@@ -60,11 +60,11 @@ static struct wire_text register_value(void *driver, const struct wire_value *na
 {
 	const struct paxos_driver *d = driver;
 	char instance[PAXOS_INSTANCE_BYTES_MAX + 1];
-	const struct stored_register *reg = NULL;
+	const struct stored_register *reg = nullptr;
 
 	if (wire_string(name, instance, PAXOS_INSTANCE_BYTES_MAX))
 		reg = register_table_find(&d->registers.store.table, instance);
-	return reg ? (struct wire_text){ reg->text, reg->len } : (struct wire_text){ 0 };
+	return reg ? (struct wire_text){ reg->text, reg->len } : (struct wire_text){};
 }
 
 static void move_registers(void *driver, uint32_t segment)

@@ -16,7 +16,7 @@ const char *paxos_driver_load_snapshot(void *driver, struct wire_text header, ui
 	if (!paxos_header_parse(header, &snapshot.index, &config))
 		return "its first record is not a Paxos snapshot header";
 	slot_store_load_snapshot(&d->slots, &snapshot, &config);
-	return NULL;
+	return nullptr;
 }
 
 /* Returns false if the record is not one of those in state/voter.h. */
@@ -48,19 +48,19 @@ static const char *load_slot_range(struct slot_store *slots, const struct wire_v
 	paxos_slot from, upto;
 
 	if (wire_u64(&field[LAST], &upto))
-		return upto > slots->last ? missing : NULL;
+		return upto > slots->last ? missing : nullptr;
 	if (wire_u64(&field[CHOSEN], &upto)) {
 		if (upto > slots->last)
 			return missing;
 		slot_store_load_chosen(slots, upto);
-		return NULL;
+		return nullptr;
 	}
 	if (!wire_u64(&field[FROM], &from) || !wire_u64(&field[UPTO], &upto) || !paxos_ballot_parse(&field[BALLOT], &ballot))
 		return "not a valid Paxos record";
 	if (upto > slots->last)
 		return missing;
 	paxos_load_again(slots->core, from, upto, &ballot);
-	return NULL;
+	return nullptr;
 }
 
 static const char *load_state_record(struct paxos_driver *d, struct wire_text json)
@@ -71,10 +71,10 @@ static const char *load_state_record(struct paxos_driver *d, struct wire_text js
 	wire_body(WIRE_NAMES("promised", "reserved", "counted", "incarnation", "quorums", "votes", "synced", "last", "chosen",
 			     "from", "upto", "ballot"), json, field);
 	if (load_voter_record(&d->voter, field))
-		return NULL;
+		return nullptr;
 	if (wire_u64(&field[SYNCED], &epoch)) {
 		paxos_load_synced(d->core, epoch);
-		return NULL;
+		return nullptr;
 	}
 	return load_slot_range(&d->slots, field);
 }
@@ -88,7 +88,7 @@ const char *paxos_driver_load_record(void *driver, struct wire_text json, struct
 
 	if (paxos_entry_parse(json, &slot, &ballot, &value)) {
 		slot_store_load_entry(&d->slots, slot, &ballot, value, pos);
-		return NULL;
+		return nullptr;
 	}
 	if (register_store_is_record(json))
 		return register_store_load(&d->registers.store, json, pos);

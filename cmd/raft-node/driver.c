@@ -242,7 +242,7 @@ static void take_chunk(struct raft_driver *d, const struct raft_message *m)
 static void take_message(struct raft_driver *d, const struct wire_line *line, struct outcome *o)
 {
 	struct raft_message m;
-	struct wire_value data = { 0 };
+	struct wire_value data = {};
 	struct raft_out out;
 
 	o->unknown = !raft_body_read(d->names, line, &m, &d->in, &data, &o->why);
@@ -411,7 +411,7 @@ static const char *unheard(void *p, size_t position)
 {
 	const struct raft_driver *d = p;
 
-	return d->voted ? NULL : raft_unheard(d->core, position);
+	return d->voted ? nullptr : raft_unheard(d->core, position);
 }
 
 static void members(void *p, struct members *all)
@@ -445,7 +445,7 @@ static void standing(void *p, struct standing *s)
 	s->last = raft_last_index(r);
 	s->last_term = raft_term_at(r, s->last);
 	s->snapshot = raft_snapshot_index(r);
-	s->own = json_pack("{s:I,s:s?}", "term", (json_int_t)raft_current_term(r), "voted_for", *vote ? vote : NULL);
+	s->own = json_pack("{s:I,s:s?}", "term", (json_int_t)raft_current_term(r), "voted_for", *vote ? vote : nullptr);
 	if (awaits_vote(p))
 		s->more = json_pack("{s:b}", "awaits_vote", true);
 	memcpy(&s->members, raft_config_latest(r), sizeof(s->members));

@@ -56,7 +56,7 @@ bool raft_driver_same_cluster(void *p, bool from_member, bool from_leader)
 	(void)from_member, (void)from_leader;
 	/* Only a message that reaches the core stops it from founding another cluster under the adopted id. */
 	if (!raft_votes(d->core))
-		return m != NULL;
+		return m != nullptr;
 	if (!config->count || !d->incarnation)
 		return true;
 	if (m && m->type == RAFT_HELLO_OK && m->asked == d->incarnation)
@@ -101,7 +101,7 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	m->established = !votes && identity_is_id(sender) && (!raft_is_hello(m) || m->asked == d->incarnation);
 	d->message = m;
 	admitted = node_knows(d->node, line, blank, from_leader);
-	d->message = NULL;
+	d->message = nullptr;
 	/* Without a reply, empty directories would found another cluster.  They lack a restored cluster's number. */
 	if (m->type == RAFT_HELLO && sender == IDENTITY_FOUNDING &&
 	    (admitted ? awaits_admission : !wire_line_number(WIRE_NAMES("cluster"), line))) {

@@ -25,7 +25,7 @@ struct raft_driver {
 	bool voted, told_waiting;       /* as of the last step; the wait for initial members was reported */
 	bool started_without;           /* it began to vote without a reply from some initial member */
 	uint64_t begun_ns;
-	const struct raft_message *message;     /* being handled, or NULL */
+	const struct raft_message *message;     /* being handled, or nullptr */
 	uint64_t ask_again_ns;          /* see raft_driver_same_cluster */
 	uint64_t incarnation;
 	raft_index loaded_last;         /* while the log is loaded */

@@ -50,7 +50,7 @@ void *raft_driver_open(struct node *node, const struct node_options *o, const st
 	*why = raft_options_wrong(&options);
 	if (*why) {
 		free(d);
-		return NULL;
+		return nullptr;
 	}
 	d->node = node;
 	d->is_volatile = o->is_volatile;
@@ -83,7 +83,7 @@ const char *raft_driver_load_snapshot(void *p, struct wire_text header, uint64_t
 		return "its first record is not a Raft snapshot header";
 	raft_load_snapshot(d->core, &snapshot, &config);
 	d->loaded_last = snapshot.index;
-	return NULL;
+	return nullptr;
 }
 
 /*
@@ -116,7 +116,7 @@ static const char *load_entry(struct raft_driver *d, raft_index index, raft_term
 	if (d->gap && !raft_snapshot_index(d->core))
 		return "entries before this one are missing";
 	if (d->gap || is_replaced(d, index, term))
-		return NULL;
+		return nullptr;
 	if (term < raft_term_at(d->core, index - 1))
 		return "the entry's term is lower than the previous entry's";
 	raft_texts_clear(&d->own);
@@ -124,7 +124,7 @@ static const char *load_entry(struct raft_driver *d, raft_index index, raft_term
 	raft_load_entry(d->core, d->own.entry);
 	node_loaded(d->node, index, command, pos);
 	d->loaded_last = index;
-	return NULL;
+	return nullptr;
 }
 
 /* Loads a `votes`, `met` or `incarnation` record.  Returns false for a record of another kind. */
@@ -156,18 +156,18 @@ static const char *load_other(struct raft_driver *d, struct wire_text json)
 
 	wire_body(WIRE_NAMES("term", "voted_for", "truncate", "incarnation", "met", "votes"), json, field);
 	if (load_incarnation(d, &field[3], &field[4], &field[5]))
-		return NULL;
+		return nullptr;
 	if (wire_u64(&field[2], &from)) {
 		d->gap &= !from || from > d->loaded_last + 1;
 		if (from && from <= d->loaded_last)
 			load_truncate(d, from);
-		return NULL;
+		return nullptr;
 	}
 	if (!wire_u64(&field[0], &term) ||
 	    (!wire_null(&field[1]) && !wire_string(&field[1], vote, RAFT_NAME_BYTES_MAX)))
 		return "not a valid Raft record";
 	raft_load_state(d->core, term, vote);
-	return NULL;
+	return nullptr;
 }
 
 const char *raft_driver_load_record(void *p, struct wire_text json, struct store_pos pos)

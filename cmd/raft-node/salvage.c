@@ -105,15 +105,15 @@ static bool is_snapshot_index(const struct sources *all, const struct source *so
 	return false;
 }
 
-/* Returns the run that has this entry of the directory's current log, or NULL. */
+/* Returns the run that has this entry of the directory's current log, or nullptr. */
 static struct run *find_live(struct raft_salvage *s, const struct source *source, uint64_t index)
 {
 	if (is_snapshot_index(s->sources, source, index))
-		return NULL;
+		return nullptr;
 	for (size_t i = s->lives; i-- && s->live[i].last >= index;)
 		if (s->run[s->live[i].run].first <= index)
 			return &s->run[s->live[i].run];
-	return NULL;
+	return nullptr;
 }
 
 static void truncate_live(struct raft_salvage *s, uint64_t from)
@@ -126,8 +126,8 @@ static void truncate_live(struct raft_salvage *s, uint64_t from)
 
 static void add_entry(struct raft_salvage *s, struct source *source, struct entry_id id, struct store_pos pos)
 {
-	struct live_run *top = s->lives ? &s->live[s->lives - 1] : NULL;
-	struct run *run = top ? &s->run[top->run] : NULL;
+	struct live_run *top = s->lives ? &s->live[s->lives - 1] : nullptr;
+	struct run *run = top ? &s->run[top->run] : nullptr;
 	uint64_t previous_term;
 
 	s->end[source->number] = (struct log_end){ .last = id, .term = s->end[source->number].term };
@@ -320,7 +320,7 @@ static void choose_head(struct raft_salvage *s)
 static void begin(void *state, const struct salvage_base *base)
 {
 	struct raft_salvage *s = state;
-	struct raft_snapshot snapshot = { 0 };
+	struct raft_snapshot snapshot = {};
 	struct raft_config config;
 
 	s->needs_all_members = !base->index && !s->sources->initial.count;

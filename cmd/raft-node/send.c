@@ -34,7 +34,7 @@ static bool make_entries(struct raft_driver *d, raft_index prev, uint32_t count)
 	return true;
 }
 
-/* A NULL shipment is urgent.  A chunk completes its own label.  Entries must have been made. */
+/* A null shipment is urgent.  A chunk completes its own label.  Entries must have been made. */
 static void send_line(struct raft_driver *d, const struct raft_message *m, struct shipment *shipment)
 {
 	struct buf *b = node_send(d->node, m->peer, m->after_persist);
@@ -105,7 +105,7 @@ static void send_empty_append(struct raft_driver *d, const struct raft_message *
 	struct raft_progress peer;
 
 	if (!raft_progress(d->core, m->peer, &peer) || peer.state != RAFT_REPLICATE || m->prev_log_index <= peer.match_index)
-		send_line(d, m, NULL);
+		send_line(d, m, nullptr);
 	else if (!node_in_transit(d->node, m->peer, LANE_ENTRIES, SUBJECT_PROBE, 0).end)
 		send_line(d, m, &(struct shipment){ .lane = LANE_ENTRIES, .label = { SUBJECT_PROBE, 0, 1 } });
 }
@@ -148,5 +148,5 @@ void raft_driver_send(struct raft_driver *d, const struct raft_message *m)
 	else if (m->type == RAFT_INSTALL_SNAPSHOT)
 		transfer_snapshot(d, m);
 	else
-		send_line(d, m, NULL);
+		send_line(d, m, nullptr);
 }

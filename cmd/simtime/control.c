@@ -26,7 +26,7 @@ static void open_call_reports(void)
 
 	if (!given)
 		return;
-	channel = (int)strtol(given, NULL, 10);
+	channel = (int)strtol(given, nullptr, 10);
 	fcntl(channel, F_SETFD, FD_CLOEXEC);
 	unsetenv(CALL_REPORT_ENV);
 	sim.disk = true;
@@ -175,7 +175,7 @@ void control_end_turn(uint64_t wake_ns)
 
 struct call_verdict control_report_call(const struct call_report *report, size_t bytes)
 {
-	struct call_verdict verdict = { 0 };
+	struct call_verdict verdict = {};
 
 	if (sim.host && !sim.netfault)
 		return verdict;

@@ -91,7 +91,7 @@ static uint64_t prepare_idle(void)
 
 	inet_pump();
 	overlap_skip_idle_time();
-	due_ns = tcp_next_deadline(schedule_due(NULL));
+	due_ns = tcp_next_deadline(schedule_due(nullptr));
 	inet_flush();
 	return due_ns;
 }

@@ -110,7 +110,7 @@ static long open_text(struct thread *t, uint64_t name_at, uint64_t flags, const 
 void host_sys_open(struct thread *t)
 {
 	const uint64_t *args = t->call.args;
-	struct buf text = { 0 };
+	struct buf text = {};
 	char path[128];
 
 	if (t->call.nr == SYS_openat)

@@ -62,7 +62,7 @@ void input_open(void)
 static size_t next_line_bytes(void)
 {
 	const struct buf *b = &input.unfed;
-	const char *newline = b->len ? memchr(b->at, '\n', b->len) : NULL;
+	const char *newline = b->len ? memchr(b->at, '\n', b->len) : nullptr;
 
 	if (newline)
 		return (size_t)(newline - b->at) + 1;
@@ -77,7 +77,7 @@ static ssize_t read_rest_of_line(void)
 	char *const room = buf_room(&input.unfed, LINE_BYTES_MAX);
 	const size_t most = earlier(LINE_BYTES_MAX - input.unfed.len, PEEK_BYTES);
 	const ssize_t peeked = peek(input.from, room, most);
-	const char *newline = peeked > 0 ? memchr(room, '\n', (size_t)peeked) : NULL;
+	const char *newline = peeked > 0 ? memchr(room, '\n', (size_t)peeked) : nullptr;
 
 	if (!newline)
 		return read(input.from, room, peeked > 0 ? (size_t)peeked : most);
@@ -200,13 +200,13 @@ static struct waits classify_waits(void)
 }
 
 /* Reports threads that wait only for each other, without a timeout, and exits. */
-__attribute__((noreturn))
+[[noreturn]]
 static void refuse_deadlock(void)
 {
 	static const char *const waits[] = {
 		[WAIT_FUTEX] = "waits for a futex", [WAIT_CHILD] = "waits for a child", [WAIT_VFORK] = "waits for its child",
 	};
-	struct buf list = { 0 };
+	struct buf list = {};
 
 	for (const struct thread *t = tasks.threads; t; t = t->next)
 		if (t->wait.kind != WAIT_EXITED)
@@ -238,7 +238,7 @@ static void pass_real_time(uint64_t due_ns)
 			count++;
 		}
 	}
-	ppoll(all, count, &(struct timespec){ .tv_nsec = (long)earlier(left, most) }, NULL);
+	ppoll(all, count, &(struct timespec){ .tv_nsec = (long)earlier(left, most) }, nullptr);
 	while (count > 1)
 		close(all[--count].fd);
 	sched.now_ns += earlier(monotonic_ns() - began, left);

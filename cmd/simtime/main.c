@@ -17,11 +17,11 @@
 enum option { OPT_SEED = 256, OPT_START, OPT_TWICE, OPT_UNTIL };
 
 static const struct opt options[] = {
-	{ OPT_SEED, "seed", "N", "set the random seed, which reproduces the run (1)", OPT_TEXT, NULL, NULL },
+	{ OPT_SEED, "seed", "N", "set the random seed, which reproduces the run (1)", OPT_TEXT, nullptr, nullptr },
 	{ OPT_START, "start", "DATE", "start the clock at DATE: now, 2026-01-31, 2026-01-31T12:00:00Z or a Unix time "
-	  "(chosen by the seed)", OPT_TEXT, NULL, NULL },
-	{ OPT_TWICE, "twice", NULL, "run twice; compare the output and exit status", OPT_TEXT, NULL, NULL },
-	{ OPT_UNTIL, "until", "T", "stop the program at virtual time T, for a debugger", OPT_TEXT, NULL, NULL },
+	  "(chosen by the seed)", OPT_TEXT, nullptr, nullptr },
+	{ OPT_TWICE, "twice", nullptr, "run twice; compare the output and exit status", OPT_TEXT, nullptr, nullptr },
+	{ OPT_UNTIL, "until", "T", "stop the program at virtual time T, for a debugger", OPT_TEXT, nullptr, nullptr },
 };
 
 static const struct opt_tool tool = {
@@ -77,7 +77,7 @@ int main(int argc, char **argv)
 		die_usage("PROGRAM is missing");
 	run.argv = argv + o.operand;
 	/* The exec may succeed and leave the failure to an interpreter.  Under netfault, netfault names the cause. */
-	run.script_fault = getenv(VIRTUAL_ENV) ? NULL : script_fault_of_argv(run.argv, NULL);
+	run.script_fault = getenv(VIRTUAL_ENV) ? nullptr : script_fault_of_argv(run.argv, nullptr);
 	if (run.script_fault)
 		warn("%s", run.script_fault);
 	if (twice)

@@ -38,18 +38,18 @@ static void handle_stop(struct thread *t, int status)
 		journal_end(t, registers_result(&t->regs));
 	} else if (event == PTRACE_EVENT_SECCOMP) {
 		syscall_journal(with_memory(t));
-		t->process = NULL;
+		t->process = nullptr;
 		if (t->change) {
-			ptrace(PTRACE_SYSCALL, t->tid, NULL, NULL);
+			ptrace(PTRACE_SYSCALL, t->tid, nullptr, nullptr);
 			return;
 		}
 	} else if (event == PTRACE_EVENT_EXEC) {
 		borrowed.pid = 0;       /* exec has replaced the memory */
 	} else if (event == PTRACE_EVENT_STOP && signal != SIGTRAP) {
-		ptrace(PTRACE_LISTEN, t->tid, NULL, NULL);      /* stopped until SIGCONT */
+		ptrace(PTRACE_LISTEN, t->tid, nullptr, nullptr);   /* stopped until SIGCONT */
 		return;
 	} else if (!event) {
-		if (signal == SIGSYS && !ptrace(PTRACE_GETSIGINFO, t->tid, NULL, &info) && is_foreign_syscall(&info))
+		if (signal == SIGSYS && !ptrace(PTRACE_GETSIGINFO, t->tid, nullptr, &info) && is_foreign_syscall(&info))
 			refuse_foreign_syscall(with_memory(t));
 		t->signal = signal;
 	}
@@ -82,7 +82,7 @@ int realtime_run(void (*program)(void *), void *with)
 
 		if (tid < 0)
 			die(EXIT_SYSTEM, "cannot wait for a process: %s", strerror(errno));
-		t = thread_add(tid, NULL);
+		t = thread_add(tid, nullptr);
 		if (WIFSTOPPED(status)) {
 			handle_stop(t, status);
 			continue;

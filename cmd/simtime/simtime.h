@@ -19,7 +19,7 @@ struct simtime_options {
 	uint64_t seed;
 	uint64_t start_s;       /* Unix time at the start; 0: derived from the seed */
 	uint64_t until_ns;      /* stop the program at this time; UINT64_MAX: never */
-	const char *script_fault;       /* why the program cannot run, if that has been reported; or NULL */
+	const char *script_fault;       /* why the program cannot run, if that has been reported; or nullptr */
 };
 
 struct simtime_result {
@@ -34,7 +34,7 @@ struct simtime_result simtime_run(const struct simtime_options *);
 enum exit_status simtime_twice(const struct simtime_options *);
 
 /* Exits in the same way as the process that had this waitpid status. */
-__attribute__((noreturn))
+[[noreturn]]
 void simtime_exit(int status);
 
 #endif

@@ -183,7 +183,7 @@ static struct call_verdict send_report(enum fault_moment moment, uint64_t id, co
 {
 	/* After a signal from outside, netfault no longer replies. */
 	if (!sim.netfault)
-		return (struct call_verdict){ 0 };
+		return (struct call_verdict){};
 	report.id = id;
 	report.now_ns = sched.now_ns;
 	report.moment = moment;

@@ -24,7 +24,7 @@ struct program {
 static void disable_leak_check(void)
 {
 	const char *given = getenv("LSAN_OPTIONS");
-	struct buf all = { 0 };
+	struct buf all = {};
 
 	buf_printf(&all, "%s%sdetect_leaks=0", given ? given : "", given ? ":" : "");
 	buf_putc(&all, '\0');
@@ -53,7 +53,7 @@ static void enter_program(void *program)
 /* A host's process cannot notify netfault when its filter fails, because host_enter has closed that descriptor. */
 static void require_filters(void)
 {
-	if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, NULL) && errno != EFAULT)
+	if (prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) && errno != EFAULT)
 		die(EXIT_SYSTEM, "cannot filter system calls: %s", strerror(errno));
 }
 
@@ -73,5 +73,5 @@ void exec_argv(void *argv)
 	status = errno == ENOENT ? 127 : 126;
 	if (sim.options->script_fault)
 		_exit(status);          /* LeakSanitizer's exit handler would hang in a traced process */
-	die(status, "cannot run '%s': %s", words[0], script_strerror(words[0], NULL, errno));
+	die(status, "cannot run '%s': %s", words[0], script_strerror(words[0], nullptr, errno));
 }

@@ -4,7 +4,7 @@
 
 #include "cmd/simtime/tracer/tracer.h"
 
-/* The handlers run in this order, and each may be NULL.  syscalls.h explains what a handler can do. */
+/* The handlers run in this order, and each may be nullptr.  syscalls.h explains what a handler can do. */
 struct syscall {
 	const char *name;
 	syscall_handler *point;         /* on a host: reports the call, so that a fault can start at it */

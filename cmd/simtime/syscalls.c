@@ -153,7 +153,7 @@ void syscall_enter(struct thread *t)
 	t->after_syscall = false;
 	t->may_block_outside = false;
 	t->progress = 0;
-	t->point = (struct point){ 0 };
+	t->point = (struct point){};
 	sched.steps++;
 	sched.now_ns += CALL_NS;
 	if (!t->process->page)

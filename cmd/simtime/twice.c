@@ -55,7 +55,7 @@ static void run(struct run *r, const struct simtime_options *options, int input)
 	s.in = input < 0 ? STDIN_FILENO : input;
 	s.out = fileno(r->printed[STDOUT_FILENO] = must_make_file());
 	s.err = fileno(r->printed[STDERR_FILENO] = must_make_file());
-	r->result = mmap(NULL, sizeof(*r->result), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	r->result = mmap(nullptr, sizeof(*r->result), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (r->result == MAP_FAILED)
 		die(EXIT_SYSTEM, "cannot start a process: %s", strerror(errno));
 	if (input >= 0 && lseek(input, 0, SEEK_SET))

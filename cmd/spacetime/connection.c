@@ -41,7 +41,7 @@ static bool by_client(const struct trace_event *e)
 
 static void connected(struct spacetime *s, struct wire_text client, uint64_t at)
 {
-	struct lane *lane = names_shown(s, client) ? names_lane_connected(s, client) : NULL;
+	struct lane *lane = names_shown(s, client) ? names_lane_connected(s, client) : nullptr;
 
 	if (!lane || lane->kind != LANE_CLIENT)
 		return;

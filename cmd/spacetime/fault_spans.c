@@ -18,7 +18,7 @@ static struct span_list *list_of_id(struct spacetime *s, uint64_t id)
 	if (number == INDEX_NONE || !MEMORY_RESERVE(&s->memory, f->of_id, f->id_room, number + 1))
 		die_of_memory(count * sizeof *f->of_id);
 	if (number == count)
-		f->of_id[number] = (struct span_list){ 0 };
+		f->of_id[number] = (struct span_list){};
 	return &f->of_id[number];
 }
 

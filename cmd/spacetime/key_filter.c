@@ -34,7 +34,7 @@ static bool is_one_of(struct wire_text text, const char *const *words)
 	return false;
 }
 
-#define IS_ONE_OF(text, ...) is_one_of(text, (const char *const[]){ __VA_ARGS__, NULL })
+#define IS_ONE_OF(text, ...) is_one_of(text, (const char *const[]){ __VA_ARGS__, nullptr })
 
 static bool is_selected(const struct key_filter *f, const struct wire_value *value)
 {
@@ -46,7 +46,7 @@ static bool is_selected(const struct key_filter *f, const struct wire_value *val
 
 static bool is_selected_field(const struct key_filter *f, const struct container *object, struct wire_text name)
 {
-	struct wire_value quoted = { WIRE_STRING, { name.p - 1, name.len + 2 }, memchr(name.p, '\\', name.len) != NULL };
+	struct wire_value quoted = { WIRE_STRING, { name.p - 1, name.len + 2 }, memchr(name.p, '\\', name.len) != nullptr };
 
 	if ((object->is_message || object->is_record) &&
 	    IS_ONE_OF(name, "type", "msg_id", "in_reply_to", "key", "value", "from", "to"))

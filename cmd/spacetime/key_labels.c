@@ -42,14 +42,14 @@ static uint32_t add_node(struct key_labels *l, struct key_node node)
 
 struct wire_text key_labels_add(struct key_labels *l, struct wire_text key)
 {
-	uint32_t at = l->nodes ? 0 : add_node(l, (struct key_node){ 0 });
+	uint32_t at = l->nodes ? 0 : add_node(l, (struct key_node){});
 	char *copy;
 
 	for (size_t i = 0; i <= key.len; i++) {
 		uint32_t child = find_child(l, at, symbol_at(key, i));
 
 		if (!child && l->nodes + key.len - i >= NODES_MAX)
-			return (struct wire_text){ 0 };
+			return (struct wire_text){};
 		if (!child) {
 			child = add_node(l, (struct key_node){ .sibling = l->node[at].child, .symbol = symbol_at(key, i) });
 			l->node[at].child = child;

@@ -17,7 +17,7 @@ static void describe_payload(char out[static TYPE_BYTES], struct wire_text json)
 		bool escaped = *p == '%' && end - p > 2;
 
 		if (start < START_BYTES) {
-			int c = escaped ? (int)strtol((char[]){ p[1], p[2], '\0' }, NULL, 16) : (unsigned char)*p;
+			int c = escaped ? (int)strtol((char[]){ p[1], p[2], '\0' }, nullptr, 16) : (unsigned char)*p;
 
 			binary += !isprint(c) && !isspace(c);
 			text[start++] = (char)c;

@@ -20,7 +20,7 @@ static struct message **release_oldest(struct spacetime *s, bool show)
 	m = *slot;
 	if (!m)
 		return slot;
-	*slot = NULL;
+	*slot = nullptr;
 	m->kept = false;
 	s->light.skipped += !show;
 	if (show)
@@ -113,5 +113,5 @@ const struct spacetime_spot *spacetime_unmatched(const struct spacetime *s)
 	for (size_t i = 0; i < s->o.spots; i++)
 		if (s->light.spot[i].state != SPOT_WAITING && s->light.spot[i].state != SPOT_DONE)
 			return &s->o.spot[i];
-	return NULL;
+	return nullptr;
 }

@@ -3,7 +3,7 @@
 
 uint64_t clock_read_ns(clockid_t clock)
 {
-	struct timespec t = { 0 };
+	struct timespec t = {};
 
 	clock_gettime(clock, &t);
 	return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;

@@ -5,7 +5,7 @@
 #define BASE_DURABLE_H
 
 /* Flushes the parent directory of `path`. Returns 0, or -1 with errno set. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int durable_name(const char *path);
 
 #endif

@@ -19,7 +19,7 @@ enum { NAMES_MAX = 10000, LINKS_MAX = 40, HASH_DIGITS = 16 };
 
 char *path_of(const char *directory, const char *name)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	buf_printf(&b, "%s/%s", directory, name);
 	buf_putc(&b, '\0');
@@ -40,7 +40,7 @@ char *path_with_suffix(const char *path, const char *suffix)
 	const char *name = path_name(path);
 	const size_t start = (size_t)(name - path), len = strlen(name), added = strlen(suffix);
 	const size_t room = start < PATH_MAX && PATH_MAX - start <= NAME_MAX ? PATH_MAX - 1 - start : NAME_MAX;
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	/* A name that is too long by itself stays so, and the caller reports that. */
 	if (len + added <= room || len > room || room < HASH_DIGITS + added) {
@@ -70,7 +70,7 @@ char *path_unused(const char *path, const char *suffix)
 static char *path_beside(const char *path, const char *name)
 {
 	const char *slash = strrchr(path, '/');
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	if (slash && *name != '/')
 		buf_add(&b, path, (size_t)(slash + 1 - path));
@@ -90,7 +90,7 @@ static bool is_trusted(const char *link, uid_t owner)
 	return found && ((st.st_mode & shared) != shared || owner == geteuid() || owner == st.st_uid);
 }
 
-/* Returns the path that one link names, or NULL with errno set. */
+/* Returns the path that one link names, or nullptr with errno set. */
 static char *read_link(const char *link, uid_t owner)
 {
 	char target[PATH_MAX + 1];
@@ -98,11 +98,11 @@ static char *read_link(const char *link, uid_t owner)
 
 	if (!is_trusted(link, owner)) {
 		errno = EACCES;
-		return NULL;
+		return nullptr;
 	}
 	len = readlink(link, target, PATH_MAX);
 	if (len < 0)
-		return NULL;
+		return nullptr;
 	target[len] = '\0';
 	return path_beside(link, target);
 }
@@ -113,7 +113,7 @@ char *path_follow(const char *path)
 	struct stat st;
 
 	for (int links = 0; current && !lstat(current, &st) && S_ISLNK(st.st_mode); links++) {
-		char *next = links < LINKS_MAX ? read_link(current, st.st_uid) : NULL;
+		char *next = links < LINKS_MAX ? read_link(current, st.st_uid) : nullptr;
 		int error = links < LINKS_MAX ? errno : ELOOP;
 
 		free(current);
@@ -137,7 +137,7 @@ bool path_write(const char *directory, const char *name, const char *bytes, size
 
 char *path_make_new(const char *name)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	for (int n = 1; n < NAMES_MAX; n++) {
 		buf_clear(&b, SIZE_MAX);
@@ -149,7 +149,7 @@ char *path_make_new(const char *name)
 			break;
 	}
 	buf_release(&b);
-	return NULL;
+	return nullptr;
 }
 
 const char *path_below(const char *path, const char *directory)
@@ -157,10 +157,10 @@ const char *path_below(const char *path, const char *directory)
 	const size_t len = strlen(directory);
 
 	if (strncmp(path, directory, len) != 0)
-		return NULL;
+		return nullptr;
 	if (!path[len])
 		return ".";
-	return path[len] == '/' ? path + len + 1 : NULL;
+	return path[len] == '/' ? path + len + 1 : nullptr;
 }
 
 void path_create_parents(const char *path)

@@ -15,7 +15,7 @@ const char *path_name(const char *path);
 
 /*
  * Follows the symbolic links at the end of `path`, so that a rename replaces the file and not the link. The file need not
- * exist. Returns its path, which the caller frees, or NULL with errno set. As in open(2) with fs.protected_symlinks,
+ * exist. Returns its path, which the caller frees, or nullptr with errno set. As in open(2) with fs.protected_symlinks,
  * another user's link in a directory such as /tmp is EACCES.
  */
 char *path_follow(const char *path);
@@ -40,14 +40,14 @@ bool path_write(const char *directory, const char *name, const char *bytes, size
 
 /*
  * Creates the directory NAME or, if it exists, NAME.2, NAME.3 and so on. Returns the name, which the caller frees, or
- * NULL with errno set.
+ * nullptr with errno set.
  */
 char *path_make_new(const char *name);
 
 /* Creates the missing directories above a path, as far as possible. */
 void path_create_parents(const char *path);
 
-/* Returns the rest of a path after a directory, "." for the directory itself, or NULL if the path is elsewhere. */
+/* Returns the rest of a path after a directory, "." for the directory itself, or nullptr if the path is elsewhere. */
 const char *path_below(const char *path, const char *directory);
 
 /* Opens a file of this user even if its mode forbids that.  Follows no symbolic link.  Returns -1 with errno set on failure. */

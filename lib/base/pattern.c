@@ -35,7 +35,7 @@ static const regex_t *compile(const char *pattern)
 
 bool pattern_matches(const char *pattern, const char *text)
 {
-	return !regexec(compile(pattern), text, 0, NULL, 0);
+	return !regexec(compile(pattern), text, 0, nullptr, 0);
 }
 
 bool pattern_any_matches(const char *const *patterns, const char *text)

@@ -10,7 +10,7 @@
 /* True if the pattern matches anywhere in the text. A newline is an ordinary character. */
 bool pattern_matches(const char *pattern, const char *text);
 
-/* The same for any pattern of a list that ends with NULL. */
+/* The same for any pattern of a list that ends with nullptr. */
 bool pattern_any_matches(const char *const *patterns, const char *text);
 
 #endif

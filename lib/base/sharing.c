@@ -21,7 +21,7 @@ static bool is_pollable(int fd)
 
 	if (epoll < 0)
 		return isatty(fd);
-	is_accepted = !epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &(struct epoll_event){ 0 });
+	is_accepted = !epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &(struct epoll_event){});
 	close(epoll);
 	return is_accepted;
 }

@@ -9,7 +9,7 @@
 
 #include <stddef.h>
 
-/* `items` may be NULL if `count` is 0. */
+/* `items` may be nullptr if `count` is 0. */
 void stable_sort(void *items, size_t count, size_t item_bytes, int (*compare)(const void *, const void *));
 
 #endif

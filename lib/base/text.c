@@ -108,10 +108,10 @@ char *text_whole(char *text, size_t *len)
 		settle_ends(&t, text, *len);
 		return text;
 	}
-	t = (struct text_decoder){ 0 };
+	t = (struct text_decoder){};
 	decoded = must_malloc(text_room(*len));
 	n = text_decode(&t, decoded, text, *len);
-	*len = n + text_decode(&t, decoded + n, NULL, 0);
+	*len = n + text_decode(&t, decoded + n, nullptr, 0);
 	free(text);
 	return decoded;
 }

@@ -106,7 +106,7 @@ const struct walk_entry *walk_next(struct walk *w)
 		return visit_top(w);
 	}
 	if (!w->depth)
-		return NULL;
+		return nullptr;
 	d = &w->directory[w->depth - 1];
 	if (w->entry.visit == WALK_ENTER && w->unlocks && (~d->stat.st_mode & (S_IRUSR | S_IXUSR)))
 		d->is_unlocked = !chmod(w->entry.path, d->stat.st_mode | S_IRUSR | S_IXUSR);

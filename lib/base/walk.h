@@ -40,7 +40,7 @@ struct walk {
 
 void walk_init(struct walk *, const char *top, enum walk_scope);
 
-/* Returns the next entry, which is valid until the next call, or NULL at the end. */
+/* Returns the next entry, which is valid until the next call, or nullptr at the end. */
 const struct walk_entry *walk_next(struct walk *);
 
 void walk_release(struct walk *);

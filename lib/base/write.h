@@ -16,7 +16,7 @@ static inline size_t write_some(int fd, const void *bytes, size_t len)
 }
 
 /* Blocks even if the descriptor has O_NONBLOCK.  Returns false, with errno set, unless all bytes were written. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool write_all(int fd, const void *bytes, size_t len);
 
 /* Writes the buffer and drops what was written.  Returns false, with errno set (perhaps to EAGAIN), if bytes remain. */

@@ -18,10 +18,10 @@ void bytes_put(struct buf *b, const char *bytes, size_t len)
 	buf_puts(b, "\"}");
 }
 
-/* Returns the base64 text without its quotes, or p NULL. */
+/* Returns the base64 text without its quotes, or p nullptr. */
 static struct wire_text text_of(const struct wire_value *value)
 {
-	struct wire_text name, none = { 0 };
+	struct wire_text name, none = {};
 	struct wire_value text, more;
 	struct wire_walk walk;
 
@@ -38,7 +38,7 @@ bool bytes_take(struct buf *b, const struct wire_value *value)
 
 	/* Some versions of libsodium take bytes above 127 for digits.  The closing quote ends strspn. */
 	if (!text.p || strspn(text.p, alphabet) != text.len ||
-	    sodium_base642bin((unsigned char *)buf_room(b, room), room, text.p, text.len, NULL, &len, NULL, VARIANT))
+	    sodium_base642bin((unsigned char *)buf_room(b, room), room, text.p, text.len, nullptr, &len, nullptr, VARIANT))
 		return false;
 	b->len += len;
 	return true;

@@ -20,7 +20,7 @@ struct wire_value client_field(const struct wire_line *line, const char *name)
 {
 	struct wire_value value;
 
-	wire_fields((const char *const[]){ name, NULL }, line->body, &value);
+	wire_fields((const char *const[]){ name, nullptr }, line->body, &value);
 	return value;
 }
 
@@ -47,7 +47,7 @@ bool client_is_error(const struct wire_line *line, enum wire_code code)
 {
 	uint64_t found;
 
-	return client_error(line, &found, NULL) && found == code;
+	return client_error(line, &found, nullptr) && found == code;
 }
 
 bool client_is_forgotten(const struct wire_line *line)

@@ -14,7 +14,7 @@ static const uint64_t QUERY_NS = 300 * MS_NS;
 
 static void add_reply(json_t *exits, const struct wire_line *reply, bool all)
 {
-	json_t *body = json_loadb(reply->body.p, reply->body.len, 0, NULL), *log = json_object_get(body, "log"), *item;
+	json_t *body = json_loadb(reply->body.p, reply->body.len, 0, nullptr), *log = json_object_get(body, "log"), *item;
 	size_t i;
 
 	json_array_foreach(json_object_get(body, "exits"), i, item) {
@@ -36,12 +36,12 @@ static void add_reply(json_t *exits, const struct wire_line *reply, bool all)
 /* Like a greeting, the request has the msg_id 0. */
 static void send_query(struct link *link, const char *name, uint64_t deadline_ns)
 {
-	struct buf line = { 0 };
+	struct buf line = {};
 
 	wire_begin(&line, name, strlen(name), "net", strlen("net"));
 	buf_puts(&line, "\"type\":\"exits\",\"msg_id\":0");
 	wire_end(&line);
-	if (!link_open(link, NULL, 0, deadline_ns))
+	if (!link_open(link, nullptr, 0, deadline_ns))
 		(void)!link_send(link, line.at, line.len, deadline_ns);
 	buf_release(&line);
 }
@@ -133,7 +133,7 @@ static void put_reason(struct buf *text, const json_t *exit)
 
 void exits_describe(struct buf *text, const json_t *exits)
 {
-	const json_t *exit, *first_failure = NULL;
+	const json_t *exit, *first_failure = nullptr;
 	bool continues = false;
 	size_t i;
 

@@ -40,7 +40,7 @@ static bool look_up(struct tries *t, const struct address *a)
 		return true;
 	if (t->hosts)
 		freeaddrinfo(t->hosts);
-	t->hosts = t->host = NULL;
+	t->hosts = t->host = nullptr;
 	rc = getaddrinfo(a->host, a->port, &want, &t->hosts);
 	if (rc)
 		t->link->why = rc == EAI_SYSTEM ? strerror(errno) : gai_strerror(rc);
@@ -52,7 +52,7 @@ static bool look_up(struct tries *t, const struct address *a)
 static bool begin(struct tries *t)
 {
 	struct link *l = t->link;
-	size_t at = (l->at + t->begun - (t->host != NULL)) % l->addresses;
+	size_t at = (l->at + t->begun - (t->host != nullptr)) % l->addresses;
 	int fd;
 
 	if (!t->host && !look_up(t, &l->address[at]))
@@ -60,7 +60,7 @@ static bool begin(struct tries *t)
 	fd = address_connect_begin(&l->address[at], t->host);
 	if (fd < 0)
 		l->why = strerror(errno);
-	t->host = t->host ? t->host->ai_next : NULL;
+	t->host = t->host ? t->host->ai_next : nullptr;
 	if (fd < 0)
 		return false;
 	address_keep_alive(fd, true);

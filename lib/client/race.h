@@ -16,7 +16,7 @@ enum { RACE_STEP_MS = 50 };
  * Starts at the link's current address.  The greeting is a line that gets an immediate reply; without one, the first
  * connection wins.  Returns a connected socket that does not block and sets the link's `at`, or -1 and sets its `why`.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int race_run(struct link *, const char *greeting, size_t len, uint64_t deadline_ns);
 
 #endif

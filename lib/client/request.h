@@ -24,8 +24,8 @@
 
 struct request {
 	const char *type;
-	const char *to;                 /* NULL: the client's destination */
-	const char *first_to;           /* replaces that for the first try, or NULL */
+	const char *to;                 /* nullptr: the client's destination */
+	const char *first_to;           /* replaces that for the first try, or nullptr */
 	struct buf members;             /* after type and msg_id, as `"key":"x"`; may be empty */
 	bool is_one_line;               /* `members` has no line break or tab, so it is sent unexamined */
 	bool once;                      /* it is a change, and needs a session */
@@ -33,7 +33,7 @@ struct request {
 	bool idempotent;                /* with `unicast`: on several nodes it wastes work, but has the same effect */
 	bool unrepeatable;              /* with `unicast`: a second run can fail because the first has succeeded */
 	bool marks_retries;             /* each try after the first has `"retry":true` */
-	bool (*is_final)(const struct wire_line *);     /* selects errors that are not to be retried; or NULL */
+	bool (*is_final)(const struct wire_line *);     /* selects errors that are not to be retried; or nullptr */
 
 	/* client_send sets these; 0: not sent yet. */
 	uint64_t first_id, last_id;     /* the msg_ids of the tries */

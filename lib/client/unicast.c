@@ -204,7 +204,7 @@ const char *unicast_find(struct client *c, const struct request *r, uint64_t dea
 		c->why = memcpy(c->answered, s.unavailable, sizeof(s.unavailable));
 		c->answered_reason = s.unavailable_reason;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* --- Unprobed requests --- */

@@ -33,7 +33,7 @@ struct client;
 /*
  * Probes with status requests, and returns a node that replies to its name.  Returns "*" if the server rejects or ignores
  * the probes.  If the nodes are known to be unavailable or down, an idempotent request gets "*" after half of the time, and
- * any other gets NULL at the deadline: it must not be sent.  Other messages are dropped meanwhile.  The link may be closed.
+ * any other gets nullptr at the deadline: it must not be sent.  Other messages are dropped meanwhile.  The link may be closed.
  */
 const char *unicast_find(struct client *, const struct request *, uint64_t deadline_ns);
 /* Looks at each message after an attempt.  True once it is certain that no node runs that attempt, even if it was lost. */

@@ -32,7 +32,7 @@ struct inodes {
 	uint64_t indexed;               /* the entries that the index covers */
 };
 
-__attribute__((noreturn))
+[[noreturn]]
 static void fail(void)
 {
 	die(EXIT_SYSTEM, "cannot store the virtual inode numbers and times of files in memory: %s", strerror(errno));
@@ -48,7 +48,7 @@ static struct chunk *chunk_at(struct inodes *table, size_t n)
 		while (fallocate(table->fd, 0, offset, CHUNK_BYTES))
 			if (errno != EINTR)
 				fail();
-		chunk = mmap(NULL, CHUNK_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, table->fd, offset);
+		chunk = mmap(nullptr, CHUNK_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, table->fd, offset);
 		if (chunk == MAP_FAILED)
 			fail();
 		buf_add(&table->chunks, &chunk, sizeof(chunk));
@@ -114,7 +114,7 @@ struct inode *inodes_find(struct inodes *table, uint64_t dev, uint64_t ino)
 		*found = entry;
 	}
 	found = tfind(&key, &table->index, compare_keys);
-	return found ? *found : NULL;
+	return found ? *found : nullptr;
 }
 
 uint64_t inodes_count(const struct inodes *table)
@@ -135,7 +135,7 @@ uint64_t inodes_next_number(struct inodes *table, bool in_proc)
 	return NUMBER_MIN + ++table->header->numbers[in_proc];
 }
 
-/* Returns the entry of the file that had this real inode when the table had `count` entries, or NULL. */
+/* Returns the entry of the file that had this real inode when the table had `count` entries, or nullptr. */
 static const struct inode *find_earlier(struct inodes *table, uint64_t dev, uint64_t ino, uint64_t count)
 {
 	while (count--) {
@@ -144,7 +144,7 @@ static const struct inode *find_earlier(struct inodes *table, uint64_t dev, uint
 		if (entry->dev == dev && entry->ino == ino)
 			return entry;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* A file that was saved as a hard link has never lost its last link, and still has its entry. */

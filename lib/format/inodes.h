@@ -34,7 +34,7 @@ struct inodes *inodes_open(int fd);
 int inodes_descriptor(const struct inodes *);
 void inodes_close(struct inodes *);
 
-/* Returns the last entry with this key, or NULL. */
+/* Returns the last entry with this key, or nullptr. */
 struct inode *inodes_find(struct inodes *, uint64_t dev, uint64_t ino);
 uint64_t inodes_count(const struct inodes *);
 struct inode *inodes_add(struct inodes *, const struct inode *);

@@ -57,7 +57,7 @@ const struct request_field *request_row_field(const struct request_row *row, enu
 	for (const struct request_field *field = row->fields; field->name.len; field++)
 		if (field->role == role)
 			return field;
-	return NULL;
+	return nullptr;
 }
 
 bool request_row_has_single_key(const struct request_row *row)

@@ -124,7 +124,7 @@ static inline bool request_row_writes(const struct request_row *row)
 	return row->effect == EFFECT_REMOVES || row->effect == EFFECT_WRITES;
 }
 
-/* Returns the row's first field with this role, or NULL. */
+/* Returns the row's first field with this role, or nullptr. */
 const struct request_field *request_row_field(const struct request_row *, enum field_role);
 /* True if the store's request concerns the key in its field `key`, and nothing else. */
 bool request_row_has_single_key(const struct request_row *);

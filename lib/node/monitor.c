@@ -44,7 +44,7 @@ static void add_members(struct node *n, json_t *status)
 static void write_metrics(struct node *n, json_t *status, uint64_t cluster_id)
 {
 	const char *include = getenv("FAULTLINE_METRICS_INCLUDE");
-	struct store_report report = { 0 };
+	struct store_report report = {};
 	char label[24] = "";
 	bool failed;
 
@@ -53,8 +53,8 @@ static void write_metrics(struct node *n, json_t *status, uint64_t cluster_id)
 	set(add_family(status, "metrics_timestamp_us"), label, realtime_us());
 	set(status, "flush_in_progress_ns", storage_is_busy(n->storage) ? n->env.now_ns - storage_busy_since_ns(n->storage) : 0);
 	set(json_object_get(status, "counters"), "leader_elections", n->monitor.elections);
-	set(status, "checksum_mismatch", json_object_get(status, "differs") != NULL);
-	set(status, "repair_pending", json_object_get(status, "repairing") != NULL);
+	set(status, "checksum_mismatch", json_object_get(status, "differs") != nullptr);
+	set(status, "repair_pending", json_object_get(status, "repairing") != nullptr);
 	host_put_metrics(&n->counters, status);
 	failed = metrics_write(n->env.options->metrics, status, &n->counters.latency, include, &report);
 	json_decref(status);

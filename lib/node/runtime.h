@@ -18,7 +18,7 @@
 /* An `init` can arrive before the directory is loaded. */
 struct pending_init {
 	struct queue requests;          /* the inits to answer once loading ends */
-	char *members;                  /* the members that the last init names, as JSON, or NULL */
+	char *members;                  /* the members that the last init names, as JSON, or nullptr */
 	char *other_nodes;              /* the members of --nodes, as JSON, if the directory was created with others */
 	struct store_report nodes_mismatch;     /* describes that difference */
 	bool restarted;                 /* the last init has "restarted":true, so its list may be out of date */
@@ -52,9 +52,9 @@ struct node {
 	struct requests *requests;
 
 	/* startup/ */
-	struct loading *loading;        /* not NULL while the directory is being loaded */
-	struct damaged *damaged;        /* not NULL while the node waits to rejoin, because the directory is damaged */
-	struct member_poll *member_poll;        /* not NULL while the node waits for a peer to confirm its list of members */
+	struct loading *loading;        /* not nullptr while the directory is being loaded */
+	struct damaged *damaged;        /* not nullptr while the node waits to rejoin, because the directory is damaged */
+	struct member_poll *member_poll;        /* not nullptr while the node waits for a peer to confirm its list of members */
 	struct rejoin rejoin;
 	bool serving;                   /* it is loaded, and the node takes part in the cluster */
 	struct pending_init init;
@@ -71,10 +71,10 @@ struct node {
 	bool output_closed;             /* stdout has no reader, so the node is stopping */
 	struct monitor monitor;
 	struct reclaim reclaim;
-	struct state_log *state_log;    /* NULL before the protocol's first step, and with --quiet */
+	struct state_log *state_log;    /* nullptr before the protocol's first step, and with --quiet */
 
 	/* loop.c, lockstep.c */
-	struct loop *loop;              /* NULL in lockstep */
+	struct loop *loop;              /* nullptr in lockstep */
 	bool sigpipe_ignored;           /* the parent process has set SIGPIPE to be ignored */
 	int signal;                     /* the signal that asks the node to stop, or 0 */
 };

@@ -27,7 +27,7 @@ struct plan {
 	double pace, seconds;           /* 0: none was said */
 };
 
-__attribute__((noreturn))
+[[noreturn]]
 static void fail(const char *what)
 {
 	fprintf(stderr, "ask: %s\n", what);
@@ -85,7 +85,7 @@ static unsigned long take(int fd, double wait)
 	char *line = block, *end;
 	ssize_t got;
 
-	if (ppoll(&poller, 1, &longest, NULL) <= 0)
+	if (ppoll(&poller, 1, &longest, nullptr) <= 0)
 		return 0;
 	got = read(fd, block + have, BLOCK_BYTES - have);
 	if (got <= 0)
@@ -147,15 +147,15 @@ int main(int argc, char **argv)
 {
 	struct plan plan = { .in_flight = 100 };
 
-	if (argc < 5 || argc > 8 || argc == 7 || !(plan.numbers = strtoul(argv[4], NULL, 10)))
+	if (argc < 5 || argc > 8 || argc == 7 || !(plan.numbers = strtoul(argv[4], nullptr, 10)))
 		fail("usage: ask SOCKET NODE BODY NUMBERS [IN_FLIGHT [PER_SECOND SECONDS]]");
 	plan.node = argv[2];
 	plan.body = argv[3];
 	if (argc > 5)
-		plan.in_flight = strtoul(argv[5], NULL, 10);
+		plan.in_flight = strtoul(argv[5], nullptr, 10);
 	if (argc > 7) {
-		plan.pace = strtod(argv[6], NULL);
-		plan.seconds = strtod(argv[7], NULL);
+		plan.pace = strtod(argv[6], nullptr);
+		plan.seconds = strtod(argv[7], nullptr);
 	}
 	printf("%.0f\n", run(reach(argv[1]), &plan));
 	return 0;

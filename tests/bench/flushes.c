@@ -69,7 +69,7 @@ static void run_round(struct replica *r)
 	pthread_barrier_wait(&barrier);
 }
 
-__attribute__((noreturn))
+[[noreturn]]
 static void *follow(void *replica)
 {
 	for (;;)
@@ -102,7 +102,7 @@ static double median_seconds(struct replica *r, double seconds)
 int main(int argc, char **argv)
 {
 	static struct replica replicas[REPLICAS];
-	double seconds = argc == 3 ? strtod(argv[2], NULL) : 0;
+	double seconds = argc == 3 ? strtod(argv[2], nullptr) : 0;
 	pthread_t thread;
 
 	if (seconds <= 0) {
@@ -111,10 +111,10 @@ int main(int argc, char **argv)
 	}
 	for (int i = 0; i < REPLICAS; i++)
 		replica_init(&replicas[i], argv[1]);
-	if (pthread_barrier_init(&barrier, NULL, REPLICAS))
+	if (pthread_barrier_init(&barrier, nullptr, REPLICAS))
 		errx(4, "cannot create a barrier");
 	for (int i = 1; i < REPLICAS; i++)
-		if (pthread_create(&thread, NULL, follow, &replicas[i]))
+		if (pthread_create(&thread, nullptr, follow, &replicas[i]))
 			errx(4, "cannot create a thread");
 	printf("%.4f\n", 1000 * median_seconds(&replicas[0], seconds));
 	if (fflush(stdout))

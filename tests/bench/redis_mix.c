@@ -52,7 +52,7 @@ int main(int argc, char **argv)
 
 	if (argc != 3)
 		errx(2, "usage: redis_mix SOCKET SECONDS");
-	end = start + strtod(argv[2], NULL);
+	end = start + strtod(argv[2], nullptr);
 	for (int i = 0; i < CONNECTIONS; i++) {
 		connections[i] = (struct pipeline){ .fd = redis_socket_open(argv[1], epoll, &connections[i]) };
 		send_pipeline(&connections[i], &random);

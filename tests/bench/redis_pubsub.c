@@ -89,8 +89,8 @@ int main(int argc, char **argv)
 
 	if (argc != 5)
 		errx(2, "usage: redis_pubsub SOCKET SECONDS PUBLISHERS PIPELINE");
-	publishers = strtoul(argv[3], NULL, 10);
-	pipeline = strtoul(argv[4], NULL, 10);
+	publishers = strtoul(argv[3], nullptr, 10);
+	pipeline = strtoul(argv[4], nullptr, 10);
 	if (publishers > PUBLISHERS_MAX || pipeline > PIPELINE_MAX)
 		errx(2, "at most %d publishers, with pipelines of %d", PUBLISHERS_MAX, PIPELINE_MAX);
 	for (size_t i = 0; i < SUBSCRIBERS + publishers; i++)
@@ -99,7 +99,7 @@ int main(int argc, char **argv)
 		send_copies(&connections[i], SUBSCRIBE, SUBSCRIBED, 1);
 	receive_all(epoll);
 	start = now();
-	end = start + strtod(argv[2], NULL);
+	end = start + strtod(argv[2], nullptr);
 	while (now() < end) {
 		messages += publish(publishers, pipeline);
 		if (publishers == 1)

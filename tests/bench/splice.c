@@ -26,7 +26,7 @@ struct way { int from, to, pipe[2]; struct way *back; };
 
 static int epoll;
 
-_Noreturn static void fail(const char *what)
+[[noreturn]] static void fail(const char *what)
 {
 	fprintf(stderr, "splice: %s: %s\n", what, strerror(errno));
 	exit(1);
@@ -34,7 +34,7 @@ _Noreturn static void fail(const char *what)
 
 static struct sockaddr_in local(const char *port)
 {
-	return (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = htons((uint16_t)strtoul(port, NULL, 10)),
+	return (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = htons((uint16_t)strtoul(port, nullptr, 10)),
 				     .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 }
 
@@ -69,15 +69,15 @@ static void open_both(int client, const char *port)
 /* It waits where the receiver is slow. */
 static void carry(struct way *w)
 {
-	ssize_t got = splice(w->from, NULL, w->pipe[1], NULL, MOVE_BYTES, SPLICE_F_NONBLOCK | SPLICE_F_MOVE);
+	ssize_t got = splice(w->from, nullptr, w->pipe[1], nullptr, MOVE_BYTES, SPLICE_F_NONBLOCK | SPLICE_F_MOVE);
 
 	if (got <= 0) {
-		epoll_ctl(epoll, EPOLL_CTL_DEL, w->from, NULL);
+		epoll_ctl(epoll, EPOLL_CTL_DEL, w->from, nullptr);
 		shutdown(w->to, SHUT_WR);
 		return;
 	}
 	for (ssize_t put; got > 0; got -= put) {
-		put = splice(w->pipe[0], NULL, w->to, NULL, (size_t)got, SPLICE_F_MOVE);
+		put = splice(w->pipe[0], nullptr, w->to, nullptr, (size_t)got, SPLICE_F_MOVE);
 		if (put <= 0)
 			fail("splice");
 	}
@@ -103,7 +103,7 @@ int main(int argc, char **argv)
 	setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
 	if (bind(listener, (struct sockaddr *)&at, sizeof(at)) || listen(listener, SOMAXCONN))
 		fail(argv[1]);
-	watch(listener, NULL);
+	watch(listener, nullptr);
 	for (;;) {
 		int ready = epoll_wait(epoll, event, EVENTS, -1);
 
@@ -111,7 +111,7 @@ int main(int argc, char **argv)
 			if (event[i].data.ptr)
 				carry(event[i].data.ptr);
 			else
-				open_both(accept(listener, NULL, NULL), argv[2]);
+				open_both(accept(listener, nullptr, nullptr), argv[2]);
 		}
 	}
 }

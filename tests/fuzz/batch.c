@@ -37,7 +37,7 @@ static void handle_line(struct wire_text text)
 	if (batch_parse(line.body, &batch)) {
 		/* No client can make a leader log a batch of its own. */
 		CHECK(!is_request);
-		kv_apply_batch(victim.batched, ++victim.batched_index, &batch, &victim.batched_reply, NULL);
+		kv_apply_batch(victim.batched, ++victim.batched_index, &batch, &victim.batched_reply, nullptr);
 	} else if (is_request) {
 		twins_add(&twins, line.body);
 	}

@@ -18,7 +18,7 @@ static const uint8_t *record_end_by_bytes(const uint8_t *at, const uint8_t *end)
 	for (; at < end; at++)
 		if (csv_record_end(&scan, at, at + 1))
 			return at;
-	return NULL;
+	return nullptr;
 }
 
 static void check_record(struct ring_key record, bool terminated)
@@ -70,7 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		const uint8_t *stop = csv_record_end(&scan, at, end);
 
 		assert(stop == record_end_by_bytes(at, end));
-		check_record((struct ring_key){ at, (size_t)((stop ? stop : end) - at) }, stop != NULL);
+		check_record((struct ring_key){ at, (size_t)((stop ? stop : end) - at) }, stop != nullptr);
 		at = stop ? stop + 1 : end;
 	}
 	check_round_trip(data, size);

@@ -31,7 +31,7 @@ struct node {
 
 static void put_reply_fields(struct node *n, const struct wire_line *line, struct buf *out)
 {
-	const char *error = NULL;
+	const char *error = nullptr;
 	enum kv_class_kind class;
 
 	if (wire_text_is(line->type, "status")) {
@@ -50,12 +50,12 @@ static void *serve(void *node)
 {
 	struct node *n = node;
 	FILE *in = fdopen(n->socket, "r");
-	char *text = NULL;
+	char *text = nullptr;
 	size_t room = 0;
 
 	CHECK(in != NULL);
 	for (ssize_t len; (len = getline(&text, &room, in)) > 0;) {
-		struct buf fields = { 0 };
+		struct buf fields = {};
 		struct wire_line line;
 
 		CHECK(!wire_parse(&line, text, (size_t)len - 1));
@@ -66,7 +66,7 @@ static void *serve(void *node)
 	}
 	free(text);
 	fclose(in);
-	return NULL;
+	return nullptr;
 }
 
 /* --- The clients --- */
@@ -94,7 +94,7 @@ static const char *command_name(char letter)
 static void receive_command(struct redis_session *s, char letter, struct wire_text rest)
 {
 	struct wire_text words[4] = { wire_text_of(command_name(letter)) };
-	struct buf array = { 0 };
+	struct buf array = {};
 	size_t count = 1;
 
 	for (size_t at = 0, len; rest.len && at <= rest.len && count < 4; at += len + 1) {
@@ -125,7 +125,7 @@ static void execute_pending(struct round *r, struct redis_session *sessions)
 
 static void run_clients(struct round *r, struct wire_text input, struct buf *replies)
 {
-	struct call_statistics statistics = { .topics = &(struct topics){ 0 }, .health.valid_until_ns = UINT64_MAX };
+	struct call_statistics statistics = { .topics = &(struct topics){}, .health.valid_until_ns = UINT64_MAX };
 	struct redis_session sessions[CLIENTS];
 
 	for (size_t i = 0; i < CLIENTS; i++)
@@ -155,9 +155,9 @@ static void run_kv_redis(int socket, struct wire_text input, bool is_direct, str
 	/* These two have no release function, and keep their memory for the next input. */
 	static struct round round;
 	static struct scripts scripts;
-	struct linked_list watch_sets = { 0 };
-	struct watch_set bystander = { 0 };
-	struct backend backend = { 0 };
+	struct linked_list watch_sets = {};
+	struct watch_set bystander = {};
+	struct backend backend = {};
 
 	client_init(&backend.client, "n1");
 	backend.client.patience_ns = TIMEOUT_NS;
@@ -171,7 +171,7 @@ static void run_kv_redis(int socket, struct wire_text input, bool is_direct, str
 	}
 	run_clients(&round, input, replies);
 	CHECK(!backend.has_failed);
-	round_init(&round, NULL, NULL, NULL);
+	round_init(&round, nullptr, nullptr, nullptr);
 	client_release(&backend.client);
 	buf_release(&backend.request.members);
 	buf_release(&backend.fence.members);
@@ -182,7 +182,7 @@ static struct buf run(struct wire_text input, bool is_direct)
 {
 	static const char mark[] = "[\"version\",4,7,0]", list[] = "{\"type\":\"list\"}";
 	struct node node = { .kv = kv_new(1), .reports_version_4 = input.len % 2 };
-	struct buf result = { 0 };
+	struct buf result = {};
 	pthread_t thread;
 	int pair[2];
 

@@ -39,7 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct like like = { .algo = ring_algo_find("envoy-ring") };
 	struct nodes nodes = { .algo = like.algo, .like = true };
-	struct nodes_fault fault = { 0 };
+	struct nodes_fault fault = {};
 
 	if (!size)
 		return 0;

@@ -250,7 +250,7 @@ static uint64_t runs(struct world *w, const struct group *g)
 {
 	const char *value = strstr(ask(w, g, "{\"type\":\"read\",\"key\":\"runs\"}"), "\"value\":");
 
-	return value ? strtoull(value + strlen("\"value\":"), NULL, 10) : 0;
+	return value ? strtoull(value + strlen("\"value\":"), nullptr, 10) : 0;
 }
 
 /* Even clients follow the slot; the others use the first group alone.  Their clocks differ. */
@@ -288,7 +288,7 @@ static void copy_sessions(struct world *w, const struct group *from, struct grou
 {
 	struct wire_value item, name;
 	struct wire_walk walk, inner;
-	struct buf page = { 0 };
+	struct buf page = {};
 	char request[BODY_BYTES] = "{\"type\":\"sessions\"}";
 	bool more;
 

@@ -34,7 +34,7 @@ static void check_ring(struct like *like, const struct nodes *nodes)
 
 		if (like->placeholders && owner[i] == nodes->n - 1)
 			continue;       /* an unassigned slot of Redis */
-		n = ring_pick(picker, hash[i], owner[i], NULL, several, 3);
+		n = ring_pick(picker, hash[i], owner[i], nullptr, several, 3);
 		assert(owner[i] < nodes->n && nodes->at[owner[i]].weight);
 		for (uint32_t j = 0; j < n; j++)
 			assert(several[j] < nodes->n && nodes->at[several[j]].weight);
@@ -46,9 +46,9 @@ static void check_ring(struct like *like, const struct nodes *nodes)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const char *const programs[] = { "nginx", "haproxy-avalanche", "twemproxy", "cassandra", "libmemcached", "redis" };
-	struct nodes_fault fault = { 0 };
+	struct nodes_fault fault = {};
 	struct nodes nodes = { .like = true };
-	struct like like = { 0 };
+	struct like like = {};
 	char *text;
 	size_t len;
 

@@ -48,16 +48,16 @@ static void act(struct names *names, struct model *m, char action, struct wire_t
 		names_forget(names, owner, 0);
 		for (e = m->entry; e < m->entry + m->count; e++)
 			if (e->owner == owner)
-				e->owner = NULL;
+				e->owner = nullptr;
 	} else if (action == '-') {
 		names_drop(names, name.p, name.len);
-		e->owner = NULL;
+		e->owner = nullptr;
 	}
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct model m = { 0 };
+	struct model m = {};
 	struct names names;
 
 	names_init(&names, 1);

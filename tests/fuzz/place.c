@@ -39,7 +39,7 @@ static void check_sent(const struct wire_line *was, const char *text, size_t len
 
 static void prepare(void)
 {
-	static const char *const fields[] = { "key", "txn", "needs", "session", "value", NULL };
+	static const char *const fields[] = { "key", "txn", "needs", "session", "value", nullptr };
 	struct fleet_conf conf = { .list = "a,b", .algo = ring_algo_find("redis") };
 
 	fleet_load(&fleet, &conf);
@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct place place = { .fleet = &fleet };
 	struct wire_line line;
 	struct request request;
-	struct buf out = { 0 };
+	struct buf out = {};
 	const char *text = (const char *)data + 1;
 	int bad;
 

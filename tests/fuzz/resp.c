@@ -60,7 +60,7 @@ static void put_inline(struct buf *out, const struct resp_arguments *arguments)
 /* Moves the complete commands to `out`, as arrays. */
 static void take_commands(struct resp_parser *parser, struct buf *out)
 {
-	struct resp_arguments arguments = { 0 };
+	struct resp_arguments arguments = {};
 
 	for (size_t offset = 0; offset < parser->complete; ) {
 		offset = resp_read(parser, offset, &arguments);
@@ -74,8 +74,8 @@ static void take_commands(struct resp_parser *parser, struct buf *out)
 /* Returns the commands as arrays, followed by a description of the parser's state unless it is between commands. */
 static struct buf parse(struct wire_text input, size_t piece_bytes)
 {
-	struct resp_parser parser = { 0 };
-	struct buf result = { 0 };
+	struct resp_parser parser = {};
+	struct buf result = {};
 
 	for (size_t at = 0; at < input.len; at += piece_bytes) {
 		size_t rest = input.len - at;
@@ -111,7 +111,7 @@ static void check_cuts(struct wire_text input)
 /* check_cuts compares the fast path with the states, which alone can take single bytes. */
 static void check_fast_path_is_taken(struct wire_text command)
 {
-	struct resp_parser parser = { 0 };
+	struct resp_parser parser = {};
 
 	resp_feed(&parser, command.p, command.len);
 	CHECK(parser.whole_commands == 1);
@@ -122,7 +122,7 @@ static void check_arguments(struct wire_text first, struct wire_text second)
 {
 	struct wire_text words[] = { first, second };
 	struct resp_arguments arguments = { .at = words, .count = 2 };
-	struct buf array = { 0 }, line = { 0 };
+	struct buf array = {}, line = {};
 
 	put_array(&array, &arguments);
 	check_parse(text_of(&array), array.len, &array);
@@ -190,7 +190,7 @@ static bool matches_by_table(struct wire_text pattern, struct wire_text text)
 static void check_pattern(struct wire_text pattern, struct wire_text text)
 {
 	bool matches = pattern_matches(pattern, text);
-	struct buf prefix = { 0 };
+	struct buf prefix = {};
 
 	CHECK(text.len > GLOB_BYTES_MAX || matches == matches_by_table(pattern, text));
 	pattern_put_prefix(&prefix, pattern);
@@ -203,7 +203,7 @@ static void check_pattern(struct wire_text pattern, struct wire_text text)
 
 static void check_escaped_pattern(struct wire_text text)
 {
-	struct buf pattern = { 0 };
+	struct buf pattern = {};
 
 	for (size_t i = 0; i < text.len; i++) {
 		buf_putc(&pattern, '\\');
@@ -228,7 +228,7 @@ static struct wire_value read_canonical(const struct buf *json)
 
 static void check_key(struct wire_text key, unsigned database)
 {
-	struct buf json = { 0 }, decoded = { 0 };
+	struct buf json = {}, decoded = {};
 	struct wire_value value;
 
 	encoding_put_key(&json, database, key);
@@ -242,7 +242,7 @@ static void check_key(struct wire_text key, unsigned database)
 
 static void check_value(struct wire_text bytes)
 {
-	struct buf json = { 0 }, scratch = { 0 };
+	struct buf json = {}, scratch = {};
 	struct wire_text decoded;
 	struct wire_value value;
 
@@ -257,8 +257,8 @@ static void check_value(struct wire_text bytes)
 /* The hash has two fields, unless the texts are equal. */
 static void check_hash(struct wire_text a, struct wire_text b)
 {
-	struct fields original = { 0 }, decoded = { 0 };
-	struct buf json = { 0 };
+	struct fields original = {}, decoded = {};
+	struct buf json = {};
 	struct wire_value value;
 
 	fields_set(&original, a, a);
@@ -277,7 +277,7 @@ static void check_hash(struct wire_text a, struct wire_text b)
 /* A listing must show only the keys that a command can reach.  A value without an address would count as missing. */
 static void check_foreign_json(struct wire_text text, unsigned database)
 {
-	struct buf canonical = { 0 }, key = { 0 }, encoded = { 0 }, scratch = { 0 };
+	struct buf canonical = {}, key = {}, encoded = {}, scratch = {};
 	struct json_scan why;
 	struct wire_value value = value_read(text.p, text.len, &why);
 

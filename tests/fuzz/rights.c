@@ -81,8 +81,8 @@ static void check_watch(struct wire_text body)
 
 static void try_request(struct guard *guard, struct wire_text body, struct replica *shared, struct replica *alone)
 {
-	struct guard_output out = { 0 };
-	struct buf text = { 0 };
+	struct guard_output out = {};
+	struct buf text = {};
 	struct wire_line line;
 
 	buf_printf(&text, "{\"src\":\"%s\",\"dest\":\"n1\",\"body\":%.*s}", body.len % 2 ? "c1" : WIRE_REDIS_SENDER, (int)body.len, body.p);
@@ -109,7 +109,7 @@ static void check_search(const struct rules *rules)
 	for (size_t i = 0; i < rules->count; i++) {
 		const struct rule *rule = &rules->at[i];
 		struct grants grants = rules_of(rules, rule->client);
-		struct buf key = { 0 };
+		struct buf key = {};
 
 		buf_printf(&key, "%.*szz", (int)rule->stem.len, rule->stem.len ? rule->stem.at : "");
 		for (size_t len = 0; len <= key.len; len++)
@@ -128,7 +128,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const char *const nothing[] = { "{\"type\":\"read\",\"key\":0}", "{\"type\":\"read\",\"key\":0}" };
 	struct replica shared = open_replica(FOREIGN), alone = open_replica(nothing);
-	struct buf before = { 0 }, after = { 0 };
+	struct buf before = {}, after = {};
 	struct guard guard;
 	struct rules rules;
 	size_t line_number;

@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const char mark[] = "[\"version\",4,7,0]";
 	struct kv *kv = kv_new(1);
-	struct buf answer = { 0 };
+	struct buf answer = {};
 	uint64_t index = 1;
 
 	kv_apply(kv, index, mark, strlen(mark), &answer);

@@ -26,7 +26,7 @@ static inline bool model_has_channel(const struct kv_filter *f, struct wire_text
 
 static inline bool model_has_value(const struct kv_filter *f, const struct wire_text piece[2])
 {
-	struct buf whole = { 0 }, value = { 0 };
+	struct buf whole = {}, value = {};
 	bool matches;
 
 	if (!piece[0].p)

@@ -126,7 +126,7 @@ bool word_starts(const struct wire_text *w, const char *prefix)
 
 bool word_has(const struct wire_text *w, const char *part)
 {
-	return memmem(w->p, w->len, part, strlen(part)) != NULL;
+	return memmem(w->p, w->len, part, strlen(part)) != nullptr;
 }
 
 struct wire_text word_from(const struct wire_text *w, size_t offset)
@@ -230,7 +230,7 @@ static int read_list(const struct like *like, struct nodes *nodes, const char *t
 		return 0;
 	for (struct wire_text rest = { text, len }, line, first; word_next_part(&rest, '\n', &line); )
 		lines += word_next(&line, &first);
-	if (lines < 2 || json_scan(&scan, text, len, NULL, 0, NULL))
+	if (lines < 2 || json_scan(&scan, text, len, nullptr, 0, nullptr))
 		return -1;
 	nodes->doubts = 0;
 	f->line = 0;
@@ -267,10 +267,10 @@ static int read_text(struct like *like, struct nodes *nodes, const char *text, s
 static bool reads_differently(struct like like, struct nodes nodes, const char *text, size_t len,
 			      const struct nodes_fault *fault)
 {
-	struct nodes_fault other = { 0 };
+	struct nodes_fault other = {};
 	bool differs;
 
-	like.path = NULL;
+	like.path = nullptr;
 	differs = !read_text(&like, &nodes, text, len, &other) || other.line != fault->line || strcmp(other.why, fault->why) != 0;
 	like_release(&like);
 	nodes_release(&nodes);

@@ -20,10 +20,10 @@ struct like_member {
 
 struct like {
 	const struct ring_algo *algo;   /* in: the program to read; out: the layout that it configures */
-	const char *section;            /* in: the upstream, backend or pool; NULL: the only one */
-	const char *path;               /* in: the name of the file, for warnings; NULL: print none */
+	const char *section;            /* in: the upstream, backend or pool; nullptr: the only one */
+	const char *path;               /* in: the name of the file, for warnings; nullptr: print none */
 	size_t warnings;                /* calls of like_warn so far */
-	struct ring_settings set;       /* its arrays are the ones below, or NULL */
+	struct ring_settings set;       /* its arrays are the ones below, or nullptr */
 	uint32_t *seed;
 	uint8_t *named;
 	struct ring_token *token;
@@ -43,7 +43,7 @@ struct like {
  * Adds a configuration's servers to an empty list, which keeps the text (nodes_keep).  Returns 0, or -1 with the fault set.
  * For a program without its own reader, the text has the format of hashring-nodes(5).
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int like_read(struct like *, struct nodes *, const char *text, size_t len, struct nodes_fault *);
 void like_release(struct like *);
 
@@ -60,14 +60,14 @@ int like_member_order(const void *, const void *);
  * Reads the tokens of names of the form NAME@TOKEN+TOKEN, and cuts them off names longer than RING_NAME_BYTES_MAX.
  * Returns RING_NONE, or a node with an invalid name or 64-bit token, or without tokens although others have some.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 uint32_t like_tokens(struct like *, struct nodes *);
 
 /*
  * Parses Cassandra's replication as DESCRIBE KEYSPACE prints it, {'class': 'NetworkTopologyStrategy', 'dc1': 3}, or as
  * dc1:3,dc2:2.  A node's data centre is its zone up to the slash.  Returns the number of replicas, or -1.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int like_replication(struct like *, const struct nodes *, const char *text, struct nodes_fault *);
 
 /* Maps a character of a data centre or rack to that of a zone name, which cannot have white space or commas. */
@@ -88,18 +88,18 @@ int like_redis(struct like *, struct nodes *, const char *text, size_t len, stru
  * Prints the warning "PATH:LINE: TEXT", or "PATH: TEXT" for line 0.  The text names the directive, its effect on the
  * owners, and the remedy.  Only the first LIKE_WARNINGS_MAX warnings about a file are printed.
  */
-__attribute__((format(printf, 3, 4)))
+[[gnu::format(printf, 3, 4)]]
 void like_warn(struct like *, size_t line, const char *fmt, ...);
 
 /*
  * Handles an unknown `kind` of word, such as a "keyword", on line fault->line.  Returns -1 if it is a misspelling of a
  * word in `relevant`, a space-separated list.  Otherwise warns that it is ignored, and returns 0.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int like_unknown(struct like *, const char *kind, const struct wire_text *, const char *relevant, struct nodes_fault *);
 
 /* Appends to like->summary. */
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 void like_summarize(struct like *, const char *fmt, ...);
 
 /*

@@ -90,7 +90,7 @@ static size_t put_zone(char *to, size_t room, const struct wire_text *centre, co
 	return n;
 }
 
-/* Returns the end of the rack, which the status may follow without a space.  NULL: there is no status. */
+/* Returns the end of the rack, which the status may follow without a space.  nullptr: there is no status. */
 static const char *rack_end(const struct wire_text *status)
 {
 	static const char *const known[] = { "Up", "Down", "?" };
@@ -99,7 +99,7 @@ static const char *rack_end(const struct wire_text *status)
 	for (size_t i = 0; i < 3; i++)
 		if (status->len >= strlen(known[i]) && !memcmp(end - strlen(known[i]), known[i], strlen(known[i])))
 			return end - strlen(known[i]);
-	return NULL;
+	return nullptr;
 }
 
 /* RandomPartitioner prints numbers of up to 127 bits, ByteOrderedPartitioner hex, and OrderPreservingPartitioner any text. */

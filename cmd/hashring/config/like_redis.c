@@ -205,14 +205,14 @@ static int add_master(struct like *like, struct nodes *nodes, struct master *m, 
 			  "again after the failover", WORD_ARG(name), m->slots);
 	f->line = m->line;
 	m->node = like->member[m->member].node = nodes->n;
-	return nodes_add(nodes, name.p, name.len, m->slots > 0, NULL, 0, f);
+	return nodes_add(nodes, name.p, name.len, m->slots > 0, nullptr, 0, f);
 }
 
 /* Adds the nodes, and fills like->slot with their positions. */
 static int add_nodes(struct like *like, struct nodes *nodes, struct cluster *c, struct nodes_fault *f)
 {
 	for (uint32_t slot = 0; slot < SLOTS; slot++) {
-		struct master *m = c->owner[slot] == RING_NONE ? NULL : &c->master[c->owner[slot]];
+		struct master *m = c->owner[slot] == RING_NONE ? nullptr : &c->master[c->owner[slot]];
 
 		if (m && m->node == RING_NONE && add_master(like, nodes, m, f))
 			return -1;
@@ -226,7 +226,7 @@ static int add_nodes(struct like *like, struct nodes *nodes, struct cluster *c, 
 	if (c->assigned == SLOTS)
 		return 0;
 	like->placeholders = 1;
-	return nodes_add(nodes, nodes_keep(nodes, unassigned, strlen(unassigned)), strlen(unassigned), 0, NULL, 0, f);
+	return nodes_add(nodes, nodes_keep(nodes, unassigned, strlen(unassigned)), strlen(unassigned), 0, nullptr, 0, f);
 }
 
 static void warn_unassigned(struct like *like, const struct cluster *c)
@@ -297,7 +297,7 @@ static int read_list(struct like *like, struct nodes *nodes, struct wire_text te
 int like_redis(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
 	const struct wire_text all = { text, len };
-	struct cluster c = { 0 };
+	struct cluster c = {};
 	int rc = -1;
 
 	if (!is_cluster(all))

@@ -60,7 +60,7 @@ static void pair_failovers(struct pairing *p)
 
 static void pair_ids(struct pairing *p)
 {
-	const struct ring_node *from = NULL, *to = NULL;
+	const struct ring_node *from = nullptr, *to = nullptr;
 	uint32_t changed = 0;
 
 	for (const struct like_member *m = p->was->member; m < p->was->member + p->was->members; m++) {

@@ -17,8 +17,8 @@ static struct wire_text centre_of(const struct ring_node *zone)
 static void make_regions(struct like *like, const struct nodes *nodes)
 {
 	uint8_t *racks = must_calloc(nodes->zones + (size_t)1, 1);
-	struct numbering centres = { 0 };
-	struct memory memory = { 0 };
+	struct numbering centres = {};
+	struct memory memory = {};
 
 	like->region = must_calloc(nodes->zones + (size_t)1, sizeof *like->region);
 	like->region_of = must_calloc(nodes->zones + (size_t)1, sizeof *like->region_of);
@@ -51,7 +51,7 @@ static bool is_centre(const struct ring_node *zone, const struct wire_text *name
 	return i == name->len && i == centre_of(zone).len;
 }
 
-/* Sets the replication factor of the named data centre, or of all if `centre` is NULL. False: none matches. */
+/* Sets the replication factor of the named data centre, or of all if `centre` is nullptr. False: none matches. */
 static bool set_factor(struct like *like, const struct nodes *nodes, const struct wire_text *centre, uint32_t copies)
 {
 	bool found = false;
@@ -118,7 +118,7 @@ static int strategy(const struct wire_text *w, size_t n)
 	return n == 1;
 }
 
-/* Returns the map of `NAME = {...}` in the first statement with a map, which is the keyspace's, or NULL. */
+/* Returns the map of `NAME = {...}` in the first statement with a map, which is the keyspace's, or nullptr. */
 static const char *find_map(const char *text, const char *name)
 {
 	const char *end = strchrnul(strchrnul(text, '{'), ';');
@@ -129,7 +129,7 @@ static const char *find_map(const char *text, const char *name)
 		if (*at == '{')
 			return at;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* ScyllaDB's option enables tablets, unless its map has 'enabled': false. */
@@ -142,7 +142,7 @@ static bool has_tablets(const char *text)
 	for (size_t i = 0; i + 1 < n; i += 2)
 		if (word_equal_nocase(w[i], wire_text_of("enabled")))
 			return !word_equal_nocase(w[i + 1], wire_text_of("false"));
-	return map != NULL;
+	return map != nullptr;
 }
 
 int like_replication(struct like *like, const struct nodes *nodes, const char *text, struct nodes_fault *f)
@@ -186,7 +186,7 @@ int like_replication(struct like *like, const struct nodes *nodes, const char *t
 			like->region[0].copies = (uint32_t)copies;
 		else if (simple)
 			return nodes_fail(f, "SimpleStrategy takes only 'replication_factor', and not '%.*s'", WORD_ARG(w[i]));
-		else if (!set_factor(like, nodes, all ? NULL : &w[i], (uint32_t)copies))
+		else if (!set_factor(like, nodes, all ? nullptr : &w[i], (uint32_t)copies))
 			return nodes_fail(f, "no node is in the data centre '%.*s'", WORD_ARG(w[i]));
 	}
 	return count_copies(like, nodes, text, f);

@@ -63,7 +63,7 @@ static int parse_server(struct like *like, struct nodes *nodes, struct wire_text
 {
 	const char *space = memrchr(line.p, ' ', line.len), *end = space ? space : line.p + line.len;
 	const char *colon = memrchr(line.p, ':', (size_t)(end - line.p));
-	const char *port = colon ? memrchr(line.p, ':', (size_t)(colon - line.p)) : NULL;
+	const char *port = colon ? memrchr(line.p, ':', (size_t)(colon - line.p)) : nullptr;
 	bool has_port = port && word_number(&(struct wire_text){ port + 1, (size_t)(colon - port - 1) }, 65535) >= 0;
 	int shown = line.len < 200 ? (int)line.len : 200;
 	int64_t weight;
@@ -76,11 +76,11 @@ static int parse_server(struct like *like, struct nodes *nodes, struct wire_text
 		return nodes_fail(f, "invalid server '%.*s': the weight must be a whole number from 1 to %d", shown, line.p,
 				  RING_WEIGHT_MAX);
 	MUST_RESERVE(like->named, like->named_room, nodes->n + 1);
-	like->named[nodes->n] = space != NULL;
+	like->named[nodes->n] = space != nullptr;
 	like->set.named = like->named;
 	if (space)
-		return nodes_add(nodes, space + 1, (size_t)(line.p + line.len - space - 1), (uint64_t)weight, NULL, 0, f);
-	return nodes_add(nodes, line.p, (size_t)(colon - line.p), (uint64_t)weight, NULL, 0, f);
+		return nodes_add(nodes, space + 1, (size_t)(line.p + line.len - space - 1), (uint64_t)weight, nullptr, 0, f);
+	return nodes_add(nodes, line.p, (size_t)(colon - line.p), (uint64_t)weight, nullptr, 0, f);
 }
 
 static int parse_servers(struct like *like, struct nodes *nodes, const struct yaml_value *servers,
@@ -161,8 +161,8 @@ static int parse_pool(struct like *like, struct nodes *nodes, const struct yaml_
 static int parse_documents(struct like *like, struct nodes *nodes, const struct yaml_value *documents,
 			   struct nodes_fault *f)
 {
-	const struct yaml_value *chosen = NULL;
-	struct like_sections pools = { 0 };
+	const struct yaml_value *chosen = nullptr;
+	struct like_sections pools = {};
 
 	YAML_EACH_ITEM(document, documents) {
 		if (document->kind != YAML_MAPPING)
@@ -246,7 +246,7 @@ static int parse_list(struct like *like, struct nodes *nodes, struct yaml_line l
 static int parse_lines(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
 	struct yaml_line line = { .next = text, .end = text + len }, first = line;
-	struct like_sections pools = { 0 };
+	struct like_sections pools = {};
 	struct wire_text name;
 
 	while (next_line(&line)) {
@@ -293,7 +293,7 @@ static bool has_joined_servers(const struct yaml_value *root, struct nodes_fault
 static int parse_invalid_yaml(struct like *like, struct nodes *nodes, const char *text, size_t len,
 			      struct nodes_fault *f)
 {
-	struct nodes_fault unused = { 0 };
+	struct nodes_fault unused = {};
 
 	if (parse_lines(like, nodes, text, len, &unused) || !nodes->n)
 		return -1;

@@ -69,7 +69,7 @@ static bool starts_comment(const char *line, const char *at, const char *end)
 	return at == line || strchr(" \t,;{}[]\"", at[-1]) || (isdigit((unsigned char)at[-1]) && at + 2 < end && at[2] == ' ');
 }
 
-/* Returns the start of the line's comment, or NULL. */
+/* Returns the start of the line's comment, or nullptr. */
 static char *find_comment(char *line, const char *end)
 {
 	bool quoted = false;
@@ -82,7 +82,7 @@ static char *find_comment(char *line, const char *end)
 		else if (!quoted && starts_comment(line, at, end))
 			return at;
 	}
-	return NULL;
+	return nullptr;
 }
 
 size_t markup_blank_comments(char *text, size_t len)

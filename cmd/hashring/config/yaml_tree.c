@@ -25,7 +25,7 @@ struct anchor {
 
 /* A collection whose end has not been read. */
 struct open {
-	struct anchor anchor;           /* name NULL: none */
+	struct anchor anchor;           /* name nullptr: none */
 	size_t bytes_before;
 };
 
@@ -102,13 +102,13 @@ static struct anchor *find_anchor(const struct builder *b, const char *name)
 	for (struct index_probe p = index_probe(&b->anchor_index, anchor_hash(name)); index_next(&p, &at); )
 		if (!strcmp(b->anchor[at].name, name))
 			return &b->anchor[at];
-	return NULL;
+	return nullptr;
 }
 
 /* An anchor is defined when its value is complete, so an alias cannot form a cycle. */
 static int define_anchor(struct builder *b, struct anchor anchor)
 {
-	struct anchor *earlier = anchor.name ? find_anchor(b, anchor.name) : NULL;
+	struct anchor *earlier = anchor.name ? find_anchor(b, anchor.name) : nullptr;
 
 	if (earlier)
 		*earlier = anchor;
@@ -125,7 +125,7 @@ static int define_anchor(struct builder *b, struct anchor anchor)
 
 static const char *copy_name(struct builder *b, const yaml_char_t *name)
 {
-	return name ? copy_text(b, name, strlen((const char *)name)) : NULL;
+	return name ? copy_text(b, name, strlen((const char *)name)) : nullptr;
 }
 
 /* Tags count as text, because libyaml copies the prefix of a %TAG directive into each of them. */
@@ -273,10 +273,10 @@ static void repair_lines(char *text, size_t len)
 /* Returns the code of the escape \uXXXX at `p`, or 0. */
 static uint32_t escaped_unit(const char *p)
 {
-	char digits[5] = { 0 };
+	char digits[5] = {};
 
 	memcpy(digits, p + 2, 4);
-	return p[0] == '\\' && p[1] == 'u' && strspn(digits, "0123456789abcdefABCDEF") == 4 ? (uint32_t)strtoul(digits, NULL, 16) : 0;
+	return p[0] == '\\' && p[1] == 'u' && strspn(digits, "0123456789abcdefABCDEF") == 4 ? (uint32_t)strtoul(digits, nullptr, 16) : 0;
 }
 
 /* JSON escapes a character beyond U+FFFF as a surrogate pair, and YAML as \UXXXXXXXX.  Returns the new length. */
@@ -345,7 +345,7 @@ static bool has_too_many_values(const char *text, size_t len)
 
 int yaml_tree_parse(struct yaml_tree *tree, const char *text, size_t len, struct nodes_fault *f)
 {
-	*tree = (struct yaml_tree){ 0 };
+	*tree = (struct yaml_tree){};
 	f->line = 0;
 	if (len > YAML_TREE_BYTES_MAX)
 		return nodes_fail(f, "the YAML is larger than %d MiB: remove the parts that are not needed",
@@ -364,7 +364,7 @@ void yaml_tree_release(struct yaml_tree *tree)
 {
 	free(tree->root);
 	memory_release(&tree->memory);
-	tree->root = NULL;
+	tree->root = nullptr;
 }
 
 bool yaml_equals(const struct yaml_value *key, const char *name)
@@ -388,7 +388,7 @@ const struct yaml_value *yaml_find(const struct yaml_value *mapping, const char 
 	size_t depth = 0;
 
 	while (yaml_is(mapping, YAML_MAPPING)) {
-		const struct yaml_value *found = NULL, *merged = NULL;
+		const struct yaml_value *found = nullptr, *merged = nullptr;
 
 		YAML_EACH_KEY(key, mapping) {
 			if (!key->ignored && matches(key, name))
@@ -397,7 +397,7 @@ const struct yaml_value *yaml_find(const struct yaml_value *mapping, const char 
 				merged = yaml_after(key);
 		}
 		if (found)
-			return is_null(found) ? NULL : found;
+			return is_null(found) ? nullptr : found;
 		if (merged) {
 			pending[depth].at = merged + (merged->kind == YAML_SEQUENCE);
 			pending[depth++].end = yaml_after(merged);
@@ -409,7 +409,7 @@ const struct yaml_value *yaml_find(const struct yaml_value *mapping, const char 
 		mapping = pending[depth - 1].at;
 		pending[depth - 1].at = yaml_after(mapping);
 	}
-	return NULL;
+	return nullptr;
 }
 
 static bool is_space(char c)

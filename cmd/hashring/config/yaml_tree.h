@@ -33,7 +33,7 @@ struct yaml_tree {
 };
 
 /* Returns 0, or -1 with the fault set.  The tree does not refer to the text.  Release the tree in either case. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int yaml_tree_parse(struct yaml_tree *, const char *text, size_t len, struct nodes_fault *);
 void yaml_tree_release(struct yaml_tree *);
 
@@ -48,7 +48,7 @@ static inline bool yaml_is(const struct yaml_value *v, enum yaml_kind kind)
 	return v && v->kind == kind;
 }
 
-/* Returns the text of a scalar, or an empty text for a collection or NULL. */
+/* Returns the text of a scalar, or an empty text for a collection or nullptr. */
 static inline struct wire_text yaml_text(const struct yaml_value *v)
 {
 	return yaml_is(v, YAML_SCALAR) ? (struct wire_text){ v->text, v->len } : (struct wire_text){ "", 0 };
@@ -60,8 +60,8 @@ static inline struct wire_text yaml_text(const struct yaml_value *v)
 	for (const struct yaml_value *(key) = (mapping) + 1; (key) < yaml_after(mapping); (key) = yaml_after(yaml_after(key)))
 
 /*
- * Returns the value of the last key that matches, or else the value that a merge key (<<) provides.  Returns NULL if
- * there is none, if it is null, or if `mapping` is NULL or not a mapping.
+ * Returns the value of the last key that matches, or else the value that a merge key (<<) provides.  Returns nullptr if
+ * there is none, if it is null, or if `mapping` is nullptr or not a mapping.
  */
 typedef bool yaml_match(const struct yaml_value *key, const char *name);
 const struct yaml_value *yaml_find(const struct yaml_value *mapping, const char *name, yaml_match *);

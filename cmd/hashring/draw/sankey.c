@@ -30,7 +30,7 @@ static double thickness(const struct picture *p, double fraction)
 
 static struct column stack(const struct picture *p, enum when t)
 {
-	struct column c = { 0 };
+	struct column c = {};
 
 	for (uint32_t i = 0; i < p->side[t].n; i++) {
 		double bar = thickness(p, p->side[t].total[i]), room = fmax(bar, PARTY_HEIGHT_MIN);

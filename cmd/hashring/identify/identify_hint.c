@@ -147,11 +147,11 @@ static void print_hint(const struct variant *v, const struct ring_algo *algo, si
 
 static bool hint_change(const struct variant *v, const char *condition)
 {
-	const struct ring_algo *algo, *best = NULL;
+	const struct ring_algo *algo, *best = nullptr;
 	size_t most = 0;
 
 	for (size_t i = 0; most < v->sample->n && (algo = ring_algo_at(i)); i++) {
-		size_t explained = explained_by(v, algo, NULL);
+		size_t explained = explained_by(v, algo, nullptr);
 
 		if (explained > most) {
 			most = explained;

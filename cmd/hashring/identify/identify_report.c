@@ -56,7 +56,7 @@ static void print_score(const struct evidence *e, const struct score *s, bool js
 /* Estimates, from generated keys, the fraction of all keys to which two layouts give different owners. */
 static double difference(const struct trial *a, const struct trial *b)
 {
-	char text[FLOW_BATCH][32 + FLOW_SLACK] = { 0 };
+	char text[FLOW_BATCH][32 + FLOW_SLACK] = {};
 	struct ring_key key[FLOW_BATCH];
 	uint32_t owner[FLOW_BATCH];
 	size_t same = 0;

@@ -40,7 +40,7 @@ void sample_release(struct sample *s)
 struct chance sample_chance(const struct sample *s, const struct nodes *nodes)
 {
 	const double weight = (double)nodes_weight(nodes);
-	struct chance chance = { 0 };
+	struct chance chance = {};
 	uint32_t live = 0;
 
 	for (uint32_t i = 0; i < nodes->n; i++)

@@ -56,7 +56,7 @@ static bool list_nodes(struct trial *t, const struct trial_conf *conf)
 	for (uint32_t i = 0; i < conf->n; i++) {
 		const struct ring_node *node = &conf->nodes[t->position[i]];
 
-		if (nodes_add(&s->nodes, node->name, node->name_len, node->weight, NULL, 0, &fault))
+		if (nodes_add(&s->nodes, node->name, node->name_len, node->weight, nullptr, 0, &fault))
 			return false;
 	}
 	if (nodes_end(&s->nodes, &fault))

@@ -8,7 +8,7 @@
 struct trial_conf {
 	const struct ring_node *nodes;          /* must outlive the trial */
 	uint32_t n;
-	const uint32_t *order;                  /* the node at each place of the list; NULL: as in `nodes` */
+	const uint32_t *order;                  /* the node at each place of the list; nullptr: as in `nodes` */
 	struct ring_conf ring;                  /* without a numbering in ring.state, the list's order is used */
 };
 

@@ -56,7 +56,7 @@ const uint8_t *csv_record_end(struct csv_scan *scan, const uint8_t *at, const ui
 		state = step(state, *at, scan->separator);
 	}
 	scan->state = (uint8_t)state;
-	return NULL;
+	return nullptr;
 }
 
 const char *csv_field(struct ring_key record, char separator, uint64_t field, uint8_t *text, struct ring_key *key,
@@ -81,6 +81,6 @@ const char *csv_field(struct ring_key record, char separator, uint64_t field, ui
 		else if (*bad == field && state != CLOSED && !(state == QUOTED && before == FIELD_START))
 			text[len++] = record.p[i];
 	}
-	*key = (struct ring_key){ *bad >= field ? text : NULL, len };
-	return state == QUOTED ? "has no closing quote" : NULL;
+	*key = (struct ring_key){ *bad >= field ? text : nullptr, len };
+	return state == QUOTED ? "has no closing quote" : nullptr;
 }

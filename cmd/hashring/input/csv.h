@@ -16,12 +16,12 @@ struct csv_scan {
 	uint8_t state;
 };
 
-/* Returns the terminator of the current record, or NULL if the record continues after `end`. */
+/* Returns the terminator of the current record, or nullptr if the record continues after `end`. */
 const uint8_t *csv_record_end(struct csv_scan *, const uint8_t *at, const uint8_t *end);
 
 /*
- * Checks a whole record, and decodes field `field` (from 1) into `text`, which needs the record's size.  key->p is NULL if
- * the record has fewer fields.  Field 0 only checks.  Returns NULL, or a description of the error and in *bad its field's number.
+ * Checks a whole record, and decodes field `field` (from 1) into `text`, which needs the record's size.  key->p is nullptr if
+ * the record has fewer fields.  Field 0 only checks.  Returns nullptr, or a description of the error and in *bad its field's number.
  */
 const char *csv_field(struct ring_key record, char separator, uint64_t field, uint8_t *text, struct ring_key *key,
 		      uint64_t *bad);

@@ -24,7 +24,7 @@ static const struct { char delimiter; const char *single_field[3], *inner_commas
 	  "lines are split at commas, but their fields seem to be separated by tabs; use -d '\\t'" },
 	{ ';', SINGLE_FIELD("a semicolon", "to split at semicolons, use -d ';'"),
 	  "lines are split at commas, but their fields seem to be separated by semicolons; use -d ';'" },
-	{ ',', SINGLE_FIELD("a comma", "to split at commas, use --csv without -d"), NULL },
+	{ ',', SINGLE_FIELD("a comma", "to split at commas, use --csv without -d"), nullptr },
 	{ '|', SINGLE_FIELD("a vertical bar", "to split at bars, use -d '|'"),
 	  "lines are split at commas, but their fields seem to be separated by vertical bars; use -d '|'" },
 };
@@ -137,7 +137,7 @@ static bool contains(const struct keys_conf *conf, struct ring_key line, char by
 {
 	if (conf->csv && line.len && *line.p == '"')
 		return count_unquoted(line, byte) > 0;
-	return memchr(line.p, byte, line.len) != NULL;
+	return memchr(line.p, byte, line.len) != nullptr;
 }
 
 /* True if fields are split at tabs, but the records have only spaces.  With --else, only field 1 is then a whole line. */
@@ -178,5 +178,5 @@ const char *delimiter_warning(const struct keys_conf *conf, const struct ring_ke
 		    (is_table(record, n, line, other) || has_later_table(record, n, other)))
 			return others[i].inner_commas;
 	}
-	return blanks ? USE_BLANKS : NULL;
+	return blanks ? USE_BLANKS : nullptr;
 }

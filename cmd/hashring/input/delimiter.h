@@ -4,7 +4,7 @@
 
 #include "cmd/hashring/input/keys.h"
 
-/* Returns a warning about the first of the n records, or NULL.  The other records are further evidence. */
+/* Returns a warning about the first of the n records, or nullptr.  The other records are further evidence. */
 const char *delimiter_warning(const struct keys_conf *, const struct ring_key *record, size_t n);
 
 #endif

@@ -59,7 +59,7 @@ static const char *decode_uuid(struct ring_key text, struct buf *room)
 		i += text.p[i] == '-';
 		room->at[room->len++] = (char)(hex_value(text.p[i]) * 16 + hex_value(text.p[i + 1]));
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* cqlsh prints binary values after 0x, and psql after \x. */
@@ -79,7 +79,7 @@ static const char *decode_hex(struct ring_key text, struct buf *room)
 			room->at[room->len++] = (char)(previous << 4 | value);
 		previous = value;
 	}
-	return text.len % 2 ? "the key is not valid hex: it has an odd number of digits" : NULL;
+	return text.len % 2 ? "the key is not valid hex: it has an odd number of digits" : nullptr;
 }
 
 /* Accepts the standard alphabet and the one for URLs. */
@@ -120,7 +120,7 @@ static const char *decode_base64(struct ring_key text, struct buf *room)
 		return "the key is not valid base64: it ends in the middle of a byte";
 	if (digits < text.len && text.len != (digits + 3) / 4 * 4)
 		return "the key is not valid base64: it ends with the wrong number of '='";
-	return NULL;
+	return nullptr;
 }
 
 const char *encoding_decode(enum encoding encoding, struct buf *room, struct ring_key *key)
@@ -132,7 +132,7 @@ const char *encoding_decode(enum encoding encoding, struct buf *room, struct rin
 	const char *error;
 
 	if (encoding == ENCODING_NONE || !key->len)
-		return NULL;
+		return nullptr;
 	if (key->p[key->len - 1] == '\r')
 		return "the encoded key ends with a carriage return; remove it with tr -d '\\r'";
 	if (mark_utf8(key->p, key->len))

@@ -15,7 +15,7 @@ void encoding_reserve(enum encoding, struct buf *room, const struct ring_key *te
 
 /*
  * Replaces *key by its bytes, which are appended to `room` and stay valid until the next encoding_reserve.  An empty key stays
- * as it is.  Returns NULL, or the message for a malformed key.
+ * as it is.  Returns nullptr, or the message for a malformed key.
  */
 const char *encoding_decode(enum encoding, struct buf *room, struct ring_key *key);
 

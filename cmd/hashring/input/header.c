@@ -38,7 +38,7 @@ static void check_header(const struct buf *header, const struct flow_input *inpu
 	if (header->len > input->line_bytes_max)
 		die(EXIT_DATA, "%s:1: the header is longer than %zu bytes (see --line-max)%s", input->name, input->line_bytes_max,
 		    input->csv ? ", or a quote is not closed" : "");
-	if (input->csv && (error = csv_field(text, input->csv, 0, NULL, &key, &bad)))
+	if (input->csv && (error = csv_field(text, input->csv, 0, nullptr, &key, &bad)))
 		die(EXIT_DATA, "%s:1: field %llu %s", input->name, (unsigned long long)bad, error);
 }
 
@@ -51,7 +51,7 @@ uint64_t header_read(struct buf *header, const struct flow_input *input)
 
 	buf_room(header, 1);
 	while ((n = flow_read(input->fd, &byte, 1)) > 0) {
-		if (input->csv ? csv_record_end(&scan, &byte, &byte + 1) != NULL : byte == (uint8_t)input->delimiter)
+		if (input->csv ? csv_record_end(&scan, &byte, &byte + 1) != nullptr : byte == (uint8_t)input->delimiter)
 			break;
 		lines += byte == (uint8_t)input->delimiter;
 		buf_putc(header, (char)byte);
@@ -111,7 +111,7 @@ void header_select(const struct buf *header, struct keys_conf *conf, const char 
 	const struct ring_key text = without_marks(header);
 	uint8_t *room = must_malloc(text.len + 1);
 	struct ring_key column;
-	struct buf list = { 0 };
+	struct buf list = {};
 	uint64_t found = 0, columns = 0;
 	size_t offset = 0;
 

@@ -6,7 +6,7 @@
 void progress_start(void);
 
 /* Replaces the line, at most once per second.  A run of less than a second prints none.  For one thread at a time. */
-__attribute__((format(printf, 1, 2)))
+[[gnu::format(printf, 1, 2)]]
 void progress_show(const char *fmt, ...);
 
 /* Erases the line.  Call this before any other output.  For any thread. */

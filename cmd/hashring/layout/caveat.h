@@ -8,7 +8,7 @@
 void caveat_layout(const struct ring_algo *, const struct nodes *, uint32_t replicas);
 
 /*
- * Warns once about a key that the program does not hash as it is: an empty one, or a uuid.  The layout may be NULL.
+ * Warns once about a key that the program does not hash as it is: an empty one, or a uuid.  The layout may be nullptr.
  * Thread-safe.
  */
 void caveat_keys(const struct ring_algo *, const struct ring_key *, size_t n);

@@ -75,7 +75,7 @@ void fleet_key(const char *path, uint8_t key[16])
 	close_file(fd);
 	if (len < KEY_BYTES_MIN || len > KEY_BYTES_MAX)
 		die(EXIT_DATA, "%s: the secret must have %d to %d bytes", path, KEY_BYTES_MIN, KEY_BYTES_MAX);
-	crypto_generichash(key, 16, text, len, NULL, 0);
+	crypto_generichash(key, 16, text, len, nullptr, 0);
 	sodium_memzero(text, len);
 }
 
@@ -89,7 +89,7 @@ static int fail_nodes(struct fleet_fault *f, const char *name, bool file, const 
 
 int fleet_read_list(struct nodes *nodes, const char *given, const char *list, struct fleet_fault *f)
 {
-	struct nodes_fault fault = { 0 };
+	struct nodes_fault fault = {};
 
 	relay_check_syntax(nodes->algo, wire_text_of(list));
 	if (nodes_parse_list(nodes, list, &fault) || nodes_end(nodes, &fault))
@@ -102,7 +102,7 @@ int fleet_read_list(struct nodes *nodes, const char *given, const char *list, st
 
 static int read_file(const char *path, const struct nodes *empty, struct buf *text, struct fleet_fault *f)
 {
-	struct nodes_fault fault = { 0 };
+	struct nodes_fault fault = {};
 	int fd = open_file(path, f), rc = 0;
 
 	if (fd < 0)
@@ -127,8 +127,8 @@ static int read_file(const char *path, const struct nodes *empty, struct buf *te
 
 int fleet_read_file(struct state *s, const char *path, struct fleet_fault *f)
 {
-	struct nodes_fault fault = { 0 };
-	struct buf raw = { 0 };
+	struct nodes_fault fault = {};
+	struct buf raw = {};
 	size_t len;
 	char *text;
 	int rc;

@@ -5,7 +5,7 @@
 #include "cmd/hashring/layout/fleet.h"
 
 /* Fills in the fault and returns -1. */
-__attribute__((format(printf, 3, 4)))
+[[gnu::format(printf, 3, 4)]]
 int fleet_fail(struct fleet_fault *, enum exit_status, const char *fmt, ...);
 
 /* Exits with the fault's message if rc is not 0. */

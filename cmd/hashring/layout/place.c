@@ -150,13 +150,13 @@ static enum wire_code add_key(struct place *p, const struct wire_value *value, c
 
 #define INDEX_IS_LOCAL "a log index is valid in one group only, and keys can move: "
 
-/* Returns why an operation of this kind cannot be routed, or NULL. */
+/* Returns why an operation of this kind cannot be routed, or nullptr. */
 static const char *unroutable(const struct place *p, enum op_kind kind)
 {
 	if (op_rows[kind].operands == OPERANDS_SESSION)
 		return "a condition on a session has no key, so it cannot be routed; select a node with --to";
 	if (!p->needs || op_rows[kind].operands != OPERANDS_KEY_INDEX)
-		return NULL;
+		return nullptr;
 	return kind == OP_ABSENT ? INDEX_IS_LOCAL "use \"missing\" in place of \"absent\"" :
 				   INDEX_IS_LOCAL "use \"is\" in place of \"unchanged\"";
 }

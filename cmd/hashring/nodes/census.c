@@ -126,7 +126,7 @@ static uint64_t object_weight(const char *line, const char *end)
 	static const char field[] = "\"weight\"";
 	const char *at = memchr(line, 'w', (size_t)(end - line)), *stop;        /* much faster than memmem on short lines */
 
-	at = at ? memmem(at - 1, (size_t)(end - at + 1), field, sizeof field - 1) : NULL;
+	at = at ? memmem(at - 1, (size_t)(end - at + 1), field, sizeof field - 1) : nullptr;
 	if (!at)
 		return 1;
 	at = skip_spaces(at + sizeof field - 1, end);
@@ -213,7 +213,7 @@ static uint64_t runs_bytes_max(const struct buf *text)
 	snprintf(head, sizeof head, "%.*s", (int)sizeof head - 1, text->at);
 	for (int i = 0; i < 3 && word; i++)
 		word = strchr(word + 1, ' ');
-	return LINE_BYTES_MAX + (word ? (uint64_t)(uint32_t)strtoul(word, NULL, 10) * 2 * 20 : 0);
+	return LINE_BYTES_MAX + (word ? (uint64_t)(uint32_t)strtoul(word, nullptr, 10) * 2 * 20 : 0);
 }
 
 int census_add(struct census *c, const char *piece, size_t len, struct nodes_fault *f)

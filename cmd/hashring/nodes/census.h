@@ -26,7 +26,7 @@ struct census {
 };
 
 /* Counts the next piece of the file.  `len` 0 marks the end.  Returns 0, or -1 with the fault set. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int census_add(struct census *, const char *piece, size_t len, struct nodes_fault *);
 
 /* True if the file will be refused, whatever follows.  The rest of the file decides only which limit is reported. */

@@ -62,13 +62,13 @@ static const char *mistake_anywhere(struct wire_text name)
 		{ "$[a-z_(]*", variable }, { "*${*", variable }, { "*{{*", variable },
 		{ "*?;*", "contains a semicolon, which separates nothing here; use commas in a list and lines in a file" },
 		{ "*|*", "contains '|', which separates nothing here; use commas in a list and lines in a file" },
-		{ "*\\[*::*]*", NULL }, { "*\\[*:*:*:*]*", NULL },      /* IPv6 addresses */
+		{ "*\\[*::*]*", nullptr }, { "*\\[*:*:*:*]*", nullptr },   /* IPv6 addresses */
 		{ "*{*..*}*", range },
 		{ "?*\\[*[0-9][-:][0-9]*]*", range }, { "?*\\[?[-:]?]*", range },
 		{ "[0-9]*..[0-9]*", range },
 		{ "*\xe2\x80*", "contains a typographic dash, quote or invisible character; type the name again" },
 		{ "*\xef\xbf\xbd*", "contains U+FFFD, which replaces bytes that were not text; type the name again" },
-		{ 0 },
+		{},
 	};
 
 	return match(name, patterns);
@@ -107,21 +107,21 @@ static bool is_punctuation(struct wire_text name)
 const char *mistake_in_file(struct wire_text name, bool first)
 {
 	static const struct pattern patterns[] = {
-		{ "*::", NULL }, { "\\[*:*:*]", NULL },         /* IPv6 addresses */
+		{ "*::", nullptr }, { "\\[*:*:*]", nullptr },      /* IPv6 addresses */
 		{ "\\[*]", heading }, { "*:", heading },
 		{ "```*", markup }, { "~~~*", markup }, { "---*", markup }, { "===*", markup },
 		{ "|*|", markup }, { "<*>", markup }, { "//*", markup }, { "/\\**", markup },
 		{ "\\*\\**", markup }, { ";*", markup },
 		{ "`*", quotes },
 		{ "ansible_*=*", setting }, { "*=[[(\"']*", setting },
-		{ 0 },
+		{},
 	};
 	const char *advice;
 
 	if (first && is_column_heading(name))
 		return heading;
 	if (!is_unusual(name))
-		return NULL;
+		return nullptr;
 	if (is_punctuation(name))
 		return markup;
 	if (has_weight(name))
@@ -133,7 +133,7 @@ const char *mistake_in_file(struct wire_text name, bool first)
 const char *mistake_in_list(struct wire_text name)
 {
 	if (!is_unusual(name))
-		return NULL;
+		return nullptr;
 	for (const char *pair = "[]{}()"; *pair; pair += 2) {
 		const char *open = memchr(name.p, pair[0], name.len);
 
@@ -186,7 +186,7 @@ static const char *without_at_sign(const char *word)
 
 void mistake_file_as_list(const char *list)
 {
-	struct buf word = { 0 };
+	struct buf word = {};
 
 	if (strchr(list, ',') || !is_file_name(without_at_sign(list)))
 		return;
@@ -198,7 +198,7 @@ void mistake_file_as_list(const char *list)
 void mistake_missing_file(const char *which, const char *list, bool other_is_file)
 {
 	const char *remedy = "correct the file's name";
-	struct buf weighted = { 0 }, word = { 0 };
+	struct buf weighted = {}, word = {};
 
 	if (strpbrk(list, ",=") || !(other_is_file || is_file_name(without_at_sign(list))))
 		return;
@@ -245,7 +245,7 @@ void mistake_spaced_list(const char *list, const char *key)
 
 void mistake_file_as_key(const char *key)
 {
-	struct buf word = { 0 };
+	struct buf word = {};
 	struct stat st;
 
 	if (stat(key, &st) || !S_ISREG(st.st_mode))
@@ -260,7 +260,7 @@ void mistake_suggest_like(const struct ring_algo *algo, const char *path, struct
 	static const struct pattern configurations[] = {
 		{ "*nginx*", "nginx" }, { "*haproxy*", "haproxy" }, { "*nutcracker*", "twemproxy" }, { "*twemproxy*", "twemproxy" },
 		{ "*nodes.conf", "redis" }, { "*.conf", "PROGRAM" }, { "*.cfg", "PROGRAM" }, { "*.yml", "PROGRAM" },
-		{ "*.yaml", "PROGRAM" }, { 0 },
+		{ "*.yaml", "PROGRAM" }, {},
 	};
 	const char *program = match(wire_text_of(path_name(path)), configurations);
 	size_t len = strlen(f->why);
@@ -340,7 +340,7 @@ const char *mistake_in_algorithm(const char *name)
 		{ "envoy", "use 'envoy-ring' for RING_HASH or 'envoy-maglev' for MAGLEV" },
 		{ "valkey*", "use 'redis'" }, { "redis?cluster", "use 'redis'" }, { "scylla*", "use 'cassandra'" },
 		{ "nutcracker", "use 'twemproxy'" }, { "jump?*", "use 'jump'" }, { "anchor?*", "use 'anchor'" },
-		{ 0 },
+		{},
 	};
 
 	return match((struct wire_text){ name, strlen(name) }, terms);

@@ -5,7 +5,7 @@
 #include "cmd/hashring/nodes/nodes.h"
 
 /*
- * Each function returns NULL, or what the name looks like and the remedy.  `first`: no node precedes the name.  The text
+ * Each function returns nullptr, or what the name looks like and the remedy.  `first`: no node precedes the name.  The text
  * follows "'NAME' is used as a node's name, but ".
  */
 const char *mistake_in_file(struct wire_text name, bool first);
@@ -26,13 +26,13 @@ void mistake_file_as_key(const char *key);
 /* Warns if the first key looks like a second node, as after `-n node1 node2`. */
 void mistake_spaced_list(const char *list, const char *key);
 
-/* Adds the advice to use --like to the error about a file of nodes, if the file may be a configuration.  `algo` may be NULL. */
+/* Adds the advice to use --like to the error about a file of nodes, if the file may be a configuration.  `algo` may be nullptr. */
 void mistake_suggest_like(const struct ring_algo *algo, const char *path, struct nodes_fault *);
 
 /* Replaces the error about a file of nodes, if the text is a configuration for which hashring has no reader. */
 void mistake_unread_configuration(struct nodes *, struct wire_text, struct nodes_fault *);
 
-/* Returns the advice for a name that is not an algorithm here but is a known term, or NULL. */
+/* Returns the advice for a name that is not an algorithm here but is a known term, or nullptr. */
 const char *mistake_in_algorithm(const char *name);
 
 #endif

@@ -77,11 +77,11 @@ void relay_check_syntax(const struct ring_algo *algo, struct wire_text text)
 	}
 }
 
-/* Returns a node with weight whose instance is missing or repeated, or NULL. */
+/* Returns a node with weight whose instance is missing or repeated, or nullptr. */
 static const struct ring_node *find_indistinct(const struct nodes *nodes)
 {
 	struct wire_text *seen = must_calloc(nodes->n, sizeof *seen);
-	const struct ring_node *found = NULL;
+	const struct ring_node *found = nullptr;
 	uint32_t n = 0;
 
 	for (const struct ring_node *node = nodes->at; !found && node < nodes->at + nodes->n; node++) {

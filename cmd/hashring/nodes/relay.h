@@ -1,6 +1,6 @@
 /*
  * relay: warns users of carbon-c-relay, "the relay".  Its hash types have the names of Python carbon's, which hashring
- * reproduces, but they place keys differently.  These functions do nothing for other layouts, or for NULL.
+ * reproduces, but they place keys differently.  These functions do nothing for other layouts, or for nullptr.
  */
 #ifndef HASHRING_RELAY_H
 #define HASHRING_RELAY_H

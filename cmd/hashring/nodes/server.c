@@ -17,13 +17,13 @@ static const char *colon_after_host(const char *name, const char *end)
 {
 	const char *host = *name == '[' ? memchr(name, ']', (size_t)(end - name)) : name;
 
-	return host ? memchr(host, ':', (size_t)(end - host)) : NULL;
+	return host ? memchr(host, ':', (size_t)(end - host)) : nullptr;
 }
 
 size_t server_weight(const struct ring_algo *algo, const char *name, size_t len, uint64_t *weight)
 {
 	const bool path = *name == '/' && strncmp(ring_algo_name(algo), "spymemcached", 12) != 0;
-	const char *end = name + len, *last = memrchr(name, ':', len), *port = len ? colon_after_host(name, end) : NULL;
+	const char *end = name + len, *last = memrchr(name, ':', len), *port = len ? colon_after_host(name, end) : nullptr;
 	const char *query = memmem(name, len, "/?", 2);
 
 	if (query && query > name) {
@@ -44,9 +44,9 @@ size_t server_weight(const struct ring_algo *algo, const char *name, size_t len,
 struct wire_text server_instance(const char *name, size_t len)
 {
 	const char *end = name + len, *port = colon_after_host(name, end);
-	const char *colon = port ? memchr(port + 1, ':', (size_t)(end - port - 1)) : NULL;
+	const char *colon = port ? memchr(port + 1, ':', (size_t)(end - port - 1)) : nullptr;
 
-	return colon ? (struct wire_text){ colon + 1, (size_t)(end - colon - 1) } : (struct wire_text){ 0 };
+	return colon ? (struct wire_text){ colon + 1, (size_t)(end - colon - 1) } : (struct wire_text){};
 }
 
 static bool is_port(const char *p, const char *end)
@@ -69,7 +69,7 @@ static bool is_ipv6(const char *p, const char *end)
 bool server_is(const struct ring_algo *algo, const char *name, size_t len)
 {
 	const char *program = ring_algo_name(algo), *end = name + len, *colon, *last;
-	const char *slash = !strncmp(program, "spymemcached", 12) ? memrchr(name, '/', len) : NULL;
+	const char *slash = !strncmp(program, "spymemcached", 12) ? memrchr(name, '/', len) : nullptr;
 
 	if (!slash && *name == '/')
 		return true;
@@ -77,7 +77,7 @@ bool server_is(const struct ring_algo *algo, const char *name, size_t len)
 		return true;
 	if (slash)
 		name = slash + 1;
-	colon = name < end ? colon_after_host(name, end) : NULL;
+	colon = name < end ? colon_after_host(name, end) : nullptr;
 	last = memrchr(name, ':', (size_t)(end - name));
 	if (*name == '[')
 		return end[-1] == ']' || (colon && colon[-1] == ']' && is_port(colon + 1, end));

@@ -14,7 +14,7 @@ uint64_t server_number(const char *text, size_t len);
 /* Parses HOST:PORT:WEIGHT, PATH:WEIGHT or SERVER/?WEIGHT. Returns the length of the server part; 0: no weight. */
 size_t server_weight(const struct ring_algo *, const char *name, size_t len, uint64_t *weight);
 
-/* Returns the instance of carbon's HOST:PORT:INSTANCE.  Its p is NULL if there is none. */
+/* Returns the instance of carbon's HOST:PORT:INSTANCE.  Its p is nullptr if there is none. */
 struct wire_text server_instance(const char *name, size_t len);
 
 /* True if the name is a valid server. nginx also accepts `unix:PATH`, and spymemcached HOST/ADDRESS:PORT. */

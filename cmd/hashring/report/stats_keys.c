@@ -22,7 +22,7 @@ static struct row row_of(const struct stats *s, struct route_work *w, uint32_t i
 	struct row row = { .key = { s->keys.text + k->at, k->len }, .count = k->count };
 	const bool list = s->route->replicas > 1;
 	struct ring_key hashed = row.key;
-	struct flow_work flow = { 0 };
+	struct flow_work flow = {};
 	uint32_t n;
 	char *end;
 

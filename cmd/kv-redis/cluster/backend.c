@@ -214,7 +214,7 @@ static bool exchange(struct backend *b, struct request *r)
 	r->first_to = leader_name(&b->leader);
 	b->reply = client_ask_in_session(&b->client, r, deadline_ns);
 	if (b->reply && r->first_to && client_is_error(b->reply, WIRE_NO_NODE)) {
-		r->first_to = NULL;
+		r->first_to = nullptr;
 		leader_forget(&b->leader);
 		b->reply = client_ask_in_session(&b->client, r, deadline_ns);
 	}
@@ -266,7 +266,7 @@ void backend_drain(struct backend *b)
 }
 
 /* A round needs one transaction over any keys, which a ring of groups cannot run. */
-__attribute__((noreturn))
+[[noreturn]]
 static void refuse_ring(const struct backend *b)
 {
 	die(EXIT_USAGE, "cannot use %s: it is a ring, and transactions need all keys in one cluster; connect to the nodes "
@@ -434,7 +434,7 @@ enum backend_outcome backend_read(struct backend *b, struct wire_text key, struc
 	request_json(r, "key", key);
 	request_flag(r, "index", true);
 	outcome = backend_query(b);
-	*stored = (struct stored_key){ 0 };
+	*stored = (struct stored_key){};
 	if (outcome == BACKEND_MISSING)
 		return BACKEND_OK;
 	if (outcome != BACKEND_OK)

@@ -89,7 +89,7 @@ void backend_post(struct backend *, uint64_t msg_id);
 void backend_disconnect(struct backend *);
 
 /* Appends `["NAME",KEY` to a txn request.  The caller appends any further element, and the closing bracket. */
-__attribute__((always_inline))
+[[gnu::always_inline]]
 static inline void backend_put_operation(struct request *r, const char *name, struct wire_text key)
 {
 	if (r->members.len)
@@ -115,7 +115,7 @@ enum backend_outcome backend_read(struct backend *, struct wire_text key, struct
 uint64_t backend_rights_of(const struct wire_line *);
 
 /* Sets `why`, and returns the outcome. */
-__attribute__((format(printf, 3, 4)))
+[[gnu::format(printf, 3, 4)]]
 enum backend_outcome backend_fail(struct backend *, enum backend_outcome, const char *format, ...);
 /* The outcome after allowance_take has failed. */
 enum backend_outcome backend_exceeds_allowance(struct backend *);

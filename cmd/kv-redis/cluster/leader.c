@@ -45,14 +45,14 @@ void leader_probe(struct leader *l, uint64_t deadline_ns)
 	if (l->probe_id)
 		leader_forget(l);
 	l->probed_by_name = *l->name;
-	status.to = l->probed_by_name ? l->name : NULL;
+	status.to = l->probed_by_name ? l->name : nullptr;
 	l->probe_id = client_send(l->client, &status, 0, deadline_ns);
 	l->due_ns = now + SEARCH_INTERVAL_NS;
 }
 
 const char *leader_name(const struct leader *l)
 {
-	return l->confirmed ? l->name : NULL;
+	return l->confirmed ? l->name : nullptr;
 }
 
 void leader_forget(struct leader *l)

@@ -23,7 +23,7 @@ struct leader {
 void leader_init(struct leader *, struct client *);
 /* Sends a probe if one is due and the link is open. */
 void leader_probe(struct leader *, uint64_t deadline_ns);
-/* Returns NULL if the leader is not known. */
+/* Returns nullptr if the leader is not known. */
 const char *leader_name(const struct leader *);
 void leader_forget(struct leader *);
 

@@ -55,7 +55,7 @@ struct call {
 	size_t argc;
 
 	struct call_state *state;
-	struct view *view;              /* NULL outside a round */
+	struct view *view;              /* nullptr outside a round */
 	struct buf *out;
 	size_t reply_start;             /* in `out`; within an EXEC, that of the EXEC */
 	enum { CALL_ALONE, CALL_IN_EXEC, CALL_IN_SCRIPT } context;
@@ -85,17 +85,17 @@ typedef void call_function(struct call *);
 
 struct redis_command {
 	const char *name;               /* in lower case */
-	call_function *run;             /* with CALL_STEPPED: NULL, or its reply in MULTI */
+	call_function *run;             /* with CALL_STEPPED: nullptr, or its reply in MULTI */
 	int arity;                      /* the number of arguments with the name; -N: at least N */
 	unsigned flags;
 	int first_key, last_key, key_step;      /* positions in the arguments; -1: the last; 0: no keys */
-	const struct redis_command *subcommands;        /* ends with a NULL name; or NULL */
+	const struct redis_command *subcommands;        /* ends with a null name; or nullptr */
 };
 
-/* Ends with a NULL name. */
+/* Ends with a null name. */
 extern const struct redis_command redis_commands[];
 
-/* Returns the entry with this name, or NULL. */
+/* Returns the entry with this name, or nullptr. */
 const struct redis_command *call_find(const struct redis_command *table, struct wire_text name);
 bool call_is_watch(const struct call *);
 bool call_has_arity(const struct redis_command *, size_t argc);
@@ -118,7 +118,7 @@ static inline struct view_entry *call_key(struct call *c, size_t position)
 	return view_entry(c->view, c->state->database, c->argv[position]);
 }
 
-/* Reads the key.  Returns its value, or p NULL. */
+/* Reads the key.  Returns its value, or p nullptr. */
 static inline struct wire_text call_value(struct call *c, struct view_entry *e)
 {
 	return view_get(c->view, e, c->command->flags & CALL_WRITES);
@@ -137,7 +137,7 @@ static inline bool call_is_resp2_subscriber(const struct call *c)
 }
 
 /* Replies with an ERR that Redis would not raise.  An EXEC then fails as a whole.  For a script, see script/refusal.h. */
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 void call_refuse(struct call *, const char *format, ...);
 
 /* Reads the key.  Replies with an error, and returns false, if it holds a hash or a set. */
@@ -145,7 +145,7 @@ bool call_require_string(struct call *, struct view_entry *);
 /* Replies with an error, and returns false, unless the arguments from this position on are pairs. */
 bool call_require_pairs(struct call *, size_t first);
 
-/* Replies with a value, or with null if p is NULL. */
+/* Replies with a value, or with null if p is nullptr. */
 void call_put_value(struct call *, struct wire_text value);
 /* Returns true, and fails the run, if the reply has exceeded its limit, or the run its allowance. */
 bool call_reply_is_too_long(struct call *);

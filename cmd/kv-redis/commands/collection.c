@@ -12,7 +12,7 @@ struct view_entry *collection_read(struct call *c, enum redis_type type)
 
 	if (call_value(c, e).p && e->type != type) {
 		resp_put_error(c->out, RESP_WRONG_TYPE);
-		return NULL;
+		return nullptr;
 	}
 	return e;
 }
@@ -34,7 +34,7 @@ void collection_contains(struct call *c, enum redis_type type)
 	struct view_entry *e = collection_read(c, type);
 
 	if (e)
-		resp_put_integer(c->out, fields_get(view_fields(e), c->argv[2]).p != NULL);
+		resp_put_integer(c->out, fields_get(view_fields(e), c->argv[2]).p != nullptr);
 }
 
 void collection_count(struct call *c, enum redis_type type)
@@ -48,7 +48,7 @@ void collection_count(struct call *c, enum redis_type type)
 static void put_matches(struct call *c, const struct fields *fields, struct wire_text pattern, bool has_values)
 {
 	int64_t steps_left = REDIS_KEY_MATCH_STEPS_MAX;
-	struct fields matches = { 0 };
+	struct fields matches = {};
 	struct wire_text name, value;
 
 	for (size_t cursor = 0; steps_left >= 0 && fields_next(fields, &cursor, &name, &value); )
@@ -133,7 +133,7 @@ static int64_t add_arguments(const struct call *c, enum redis_type type, struct 
 /* A name that repeats counts with its last value only. */
 static int64_t growth_of_arguments(const struct call *c, enum redis_type type, const struct fields *fields)
 {
-	struct fields arguments = { 0 };
+	struct fields arguments = {};
 	struct wire_text name, value;
 	int64_t growth = 0;
 

@@ -6,7 +6,7 @@
 
 enum collection_parts { COLLECTION_NAMES = 1, COLLECTION_VALUES = 2 };
 
-/* Reads the command's key.  Returns NULL, and replies with an error, if it has another type.  A missing key is empty. */
+/* Reads the command's key.  Returns nullptr, and replies with an error, if it has another type.  A missing key is empty. */
 struct view_entry *collection_read(struct call *, enum redis_type);
 /* Appends these parts of all fields, without a header. */
 void collection_put(struct call *, const struct fields *, unsigned parts);

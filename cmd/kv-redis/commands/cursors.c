@@ -17,7 +17,7 @@ static void expire_long_cursors(struct cursors *table)
 		if (slot->key.len <= SHORT_KEY_BYTES)
 			continue;
 		buf_release(&slot->key);
-		*slot = (struct scan_cursor){ 0 };
+		*slot = (struct scan_cursor){};
 	}
 }
 

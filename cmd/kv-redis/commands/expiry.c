@@ -116,7 +116,7 @@ static bool conditions_hold(const struct conditions *o, int64_t remaining_ms, in
 static void expire(struct call *c, enum expiry_unit unit)
 {
 	struct expiry_time time = { .unit = unit, .argument = c->argv[2] };
-	struct conditions conditions = { 0 };
+	struct conditions conditions = {};
 	struct view_entry *e;
 	bool holds;
 
@@ -211,7 +211,7 @@ static bool parse_getex_options(const struct call *c, struct expiry_time *time, 
 
 void redis_getex(struct call *c)
 {
-	struct expiry_time time = { 0 };
+	struct expiry_time time = {};
 	struct view_entry *e;
 	struct wire_text value;
 	bool persist = false;

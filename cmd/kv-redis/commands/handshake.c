@@ -137,7 +137,7 @@ void redis_client_setinfo(struct call *c)
 /* Client libraries parse this line, and some require each of Redis' numeric fields. */
 void redis_client_info(struct call *c)
 {
-	struct buf line = { 0 };
+	struct buf line = {};
 
 	buf_printf(&line, "id=%ju addr= laddr= fd=0 name=%s age=0 idle=0 flags=N db=%u sub=0 psub=0 ssub=0 multi=-1 qbuf=0 "
 		   "qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd=client|info user=default "
@@ -151,7 +151,7 @@ void redis_client_info(struct call *c)
 /* Replies with an error, and changes nothing, if an option is invalid. */
 static bool apply_hello_options(struct call *c)
 {
-	struct wire_text user = wire_text_of("default"), name = { 0 };
+	struct wire_text user = wire_text_of("default"), name = {};
 
 	for (size_t i = 2; i < c->argc; ) {
 		if (resp_is_word(c->argv[i], "auth") && i + 2 < c->argc) {

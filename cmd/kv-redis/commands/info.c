@@ -40,7 +40,7 @@ void redis_info(struct call *c)
 	uintmax_t uptime_s = (monotonic_ns() - s->started_ns) / 1000000000;
 	/* A script has just read from the cluster. */
 	bool is_reachable = s->health.is_reachable || c->context == CALL_IN_SCRIPT;
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	if (begin_section(c, &text, "server"))
 		buf_printf(&text, "redis_version:" REDIS_VERSION "\r\nfaultline_version:" FAULTLINE_VERSION "\r\n"
@@ -101,16 +101,16 @@ void redis_config_get(struct call *c)
 		{ "appendfsync", "always", 0 },
 		{ "appendonly", "yes", 0 },
 		{ "cluster-enabled", "no", 0 },
-		{ "databases", NULL, REDIS_DATABASES },
-		{ "maxclients", NULL, c->statistics->connections_max },
-		{ "maxmemory", NULL, 0 },
+		{ "databases", nullptr, REDIS_DATABASES },
+		{ "maxclients", nullptr, c->statistics->connections_max },
+		{ "maxmemory", nullptr, 0 },
 		{ "maxmemory-policy", "noeviction", 0 },
 		{ "notify-keyspace-events", "", 0 },
-		{ "proto-max-bulk-len", NULL, REDIS_VALUE_BYTES_MAX },
+		{ "proto-max-bulk-len", nullptr, REDIS_VALUE_BYTES_MAX },
 		{ "save", "", 0 },
-		{ "timeout", NULL, 0 },
+		{ "timeout", nullptr, 0 },
 	};
-	struct buf patterns = { 0 }, pairs = { 0 };
+	struct buf patterns = {}, pairs = {};
 	int64_t steps_left = REDIS_CONFIG_MATCH_STEPS_MAX;
 	size_t count = 0;
 

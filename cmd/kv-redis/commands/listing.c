@@ -52,7 +52,7 @@ const char *listing_parse_options(const struct call *c, size_t first, struct sca
 		if (o->count < 1)
 			return RESP_SYNTAX_ERROR;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* No key has an unknown type. */
@@ -70,7 +70,7 @@ static const char *begin_pages(struct listing *l, const struct call *c, struct w
 		return "ERR the pattern is longer than any key";
 	pages_init(&l->pages, c->state->database, pattern);
 	l->pages.deletes = l->kind == LISTING_FLUSHDB;
-	return NULL;
+	return nullptr;
 }
 
 static const char *begin_scan(struct listing *l, const struct call *c, struct cursors *cursors)
@@ -91,7 +91,7 @@ static const char *begin_scan(struct listing *l, const struct call *c, struct cu
 	l->examined_max = earlier((uint64_t)options.count, SIZE_MAX);
 	if (options.type.p)
 		select_type(l, options.type);
-	return NULL;
+	return nullptr;
 }
 
 static const char *begin(struct listing *l, const struct call *c, struct cursors *cursors)
@@ -123,7 +123,7 @@ struct listing *listing_new(struct call *c, struct cursors *cursors)
 		return l;
 	resp_put_error(c->out, "%s", error);
 	listing_free(l);
-	return NULL;
+	return nullptr;
 }
 
 void listing_free(struct listing *l)

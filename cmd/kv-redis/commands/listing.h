@@ -8,11 +8,11 @@
 
 struct listing;
 
-/* Returns NULL after it has replied with an error. */
+/* Returns nullptr after it has replied with an error. */
 struct listing *listing_new(struct call *, struct cursors *);
-/* Accepts NULL. */
+/* Accepts nullptr. */
 void listing_free(struct listing *);
-/* Returns the memory in use for collected keys.  Accepts NULL. */
+/* Returns the memory in use for collected keys.  Accepts nullptr. */
 size_t listing_bytes(const struct listing *);
 
 /* After a failure, the listing is over. */
@@ -25,12 +25,12 @@ void listing_put_reply(const struct listing *, struct cursors *, struct buf *out
 #define LISTING_INVALID_CURSOR "ERR invalid cursor"
 
 struct scan_options {
-	struct wire_text pattern, type; /* p NULL: any type */
+	struct wire_text pattern, type; /* p nullptr: any type */
 	int64_t count;
 };
 
 bool listing_parse_cursor(struct wire_text, uint64_t *);
-/* Parses the arguments from this position on.  Returns NULL, or the error. */
+/* Parses the arguments from this position on.  Returns nullptr, or the error. */
 const char *listing_parse_options(const struct call *, size_t first, struct scan_options *);
 
 #endif

@@ -6,7 +6,7 @@
 
 void redis_multi_end(struct call_state *state)
 {
-	state->multi = (struct call_multi){ 0 };
+	state->multi = (struct call_multi){};
 	state->watching = state->watch_failed = false;
 }
 
@@ -48,7 +48,7 @@ static bool is_discarded(struct call *c)
 
 static void run_queue(const struct call *exec, struct call_multi multi)
 {
-	struct resp_arguments arguments = { 0 };
+	struct resp_arguments arguments = {};
 	char error[CALL_ERROR_BYTES];
 	struct call c = *exec;
 

@@ -234,7 +234,7 @@ static bool must_await_health(struct redis_session *s, const struct redis_run *r
 static bool run_next(struct redis_session *s, struct redis_run *run)
 {
 	char why[CALL_ERROR_BYTES];
-	const char *error = NULL;
+	const char *error = nullptr;
 	struct call c;
 	size_t end = peek(s, &c);
 	bool is_valid = call_resolve(&c, why);
@@ -315,7 +315,7 @@ void redis_session_accept(struct redis_session *s)
 	s->statistics->commands += s->draft.executed - state->executed;
 	*state = s->draft;
 	free(s->aborted.error);
-	s->aborted.error = NULL;
+	s->aborted.error = nullptr;
 	s->final_bytes = s->replies.len;
 	if (!state->watching)
 		watch_set_clear(&s->watches);
@@ -325,6 +325,6 @@ void redis_session_accept(struct redis_session *s)
 	state->multi.first = 0;
 	if (arguments.room > KEPT_ARGUMENTS) {
 		free(arguments.at);
-		arguments = (struct resp_arguments){ 0 };
+		arguments = (struct resp_arguments){};
 	}
 }

@@ -23,7 +23,7 @@ struct redis_session {
 	bool input_ended;               /* the client sends no further command */
 	uint64_t retry_ns;              /* not 0: the next command has failed without a reply, and runs again from this time on */
 	struct subscriber subscriber;
-	struct listing *listing;        /* the listing in progress, or NULL */
+	struct listing *listing;        /* the listing in progress, or nullptr */
 	size_t steps;                   /* of the WATCH in progress */
 	size_t refused_until;           /* commands up to this number get TRYAGAIN if they use the store */
 	/* In this round, the command with this number gets the error with which it was aborted. */
@@ -35,11 +35,11 @@ struct redis_session {
 };
 
 struct redis_run {
-	struct view *view;              /* NULL: stop before a command that needs the store */
+	struct view *view;              /* nullptr: stop before a command that needs the store */
 	size_t operations_max;          /* of the view, unless one command alone needs more */
 	size_t commands_max;
 	size_t input_bytes_max, reply_bytes_max;        /* stop after the command that reaches either */
-	const char *error;              /* if not NULL, commands with one of `error_flags` get it instead of running */
+	const char *error;              /* if not nullptr, commands with one of `error_flags` get it instead of running */
 	unsigned error_flags;
 
 	/* Results */

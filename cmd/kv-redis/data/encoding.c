@@ -43,7 +43,7 @@ void encoding_put_key(struct buf *out, unsigned database, struct wire_text key)
 
 bool encoding_key_fits(unsigned database, struct wire_text key)
 {
-	struct buf json = { 0 };
+	struct buf json = {};
 	bool fits;
 
 	if (key.len <= (REDIS_KEY_BYTES_MAX - WRAPPER_BYTES) / ESCAPE_BYTES)
@@ -158,7 +158,7 @@ void encoding_put_fields(struct buf *out, enum redis_type type, const struct fie
 
 enum redis_type encoding_decode_fields(struct wire_text json, struct fields *fields)
 {
-	struct buf name_scratch = { 0 }, value_scratch = { 0 };
+	struct buf name_scratch = {}, value_scratch = {};
 	struct wire_value element, part[2];
 	struct wire_walk elements;
 	enum redis_type type = redis_value_walk(json, &elements);

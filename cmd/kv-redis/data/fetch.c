@@ -30,7 +30,7 @@ bool fetch_parse_get(struct wire_walk *walk, struct stored_key *key)
 	struct wire_text operation;
 	size_t count = wire_walk_ended(walk) ? 0 : wire_walk_tuple(walk, &operation, element, ELEMENTS);
 
-	*key = (struct stored_key){ 0 };
+	*key = (struct stored_key){};
 	if (count <= INDEX || !wire_u64(&element[INDEX], &key->index))
 		return false;
 	if (count > VALUE)

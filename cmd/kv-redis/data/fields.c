@@ -22,7 +22,7 @@ void fields_release(struct fields *f)
 	free(f->insertions);
 	index_release(&f->by_name, &f->memory);
 	buf_release(&f->text);
-	*f = (struct fields){ 0 };
+	*f = (struct fields){};
 }
 
 size_t fields_memory_bytes(const struct fields *f)
@@ -52,7 +52,7 @@ static struct field *find(const struct fields *f, struct wire_text name, uint64_
 	for (struct index_probe p = index_probe(&f->by_name, hash); index_next(&p, &id); )
 		if (wire_text_equal(text_of(f, f->known[id].name), name))
 			return &f->known[id];
-	return NULL;
+	return nullptr;
 }
 
 static struct field *find_or_add(struct fields *f, struct wire_text name)
@@ -74,7 +74,7 @@ struct wire_text fields_get(const struct fields *f, struct wire_text name)
 	const struct field *field = find(f, name, keyed_hash(name));
 
 	if (!field || !field->exists)
-		return (struct wire_text){ 0 };
+		return (struct wire_text){};
 	return text_of(f, field->value);
 }
 
@@ -92,7 +92,7 @@ static void compact(struct fields *f)
 {
 	struct fields old = { .text = f->text };
 
-	f->text = (struct buf){ 0 };
+	f->text = (struct buf){};
 	f->replaced_bytes = 0;
 	for (struct field *field = f->known; field < f->known + f->known_count; field++) {
 		field->name = store(f, text_of(&old, field->name));

@@ -32,7 +32,7 @@ struct fields {
 void fields_release(struct fields *);
 size_t fields_memory_bytes(const struct fields *);
 
-/* Returns the value, or p NULL. */
+/* Returns the value, or p nullptr. */
 struct wire_text fields_get(const struct fields *, struct wire_text name);
 /* Copies the name and the value.  Returns true if the field is new.  Does nothing beyond the allowance. */
 bool fields_set(struct fields *, struct wire_text name, struct wire_text value);

@@ -44,7 +44,7 @@ static bool has_predecessor(char *prefix, size_t len)
 
 static void init_string_range(struct key_range *range, unsigned database, struct wire_text pattern)
 {
-	struct buf literal = { 0 };
+	struct buf literal = {};
 
 	pattern_put_text_prefix(&literal, pattern);
 	encoding_put_database(&range->prefix, database);
@@ -81,13 +81,13 @@ static int compare_with_range(struct wire_text key, const struct key_range *rang
 	return order ? order : -(key.len < range->prefix.len);
 }
 
-/* Returns the first range that does not end before this key, or NULL. */
+/* Returns the first range that does not end before this key, or nullptr. */
 static const struct key_range *range_from(const struct pages *p, struct wire_text key)
 {
 	for (size_t i = 0; i < PAGES_RANGES; i++)
 		if (compare_with_range(key, &p->ranges[i]) <= 0)
 			return &p->ranges[i];
-	return NULL;
+	return nullptr;
 }
 
 /* --- Pages --- */

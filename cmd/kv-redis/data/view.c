@@ -33,7 +33,7 @@ static struct view_entry *find_entry(const struct view *v, struct wire_text key,
 	for (struct index_probe p = index_probe(&v->by_key, hash); index_next(&p, &id); )
 		if (wire_text_equal(view_key(v, &v->entries[id]), key))
 			return &v->entries[id];
-	return NULL;
+	return nullptr;
 }
 
 const struct view_entry *view_find(const struct view *v, struct wire_text key)
@@ -331,7 +331,7 @@ static void release_entry(struct view_entry *e)
 	buf_release(&e->storage);
 	clear_fields(e);
 	free(e->fields);
-	e->fields = NULL;
+	e->fields = nullptr;
 }
 
 void view_clear(struct view *v)
@@ -342,7 +342,7 @@ void view_clear(struct view *v)
 	index_release(&v->by_key, &v->memory);
 	if (v->room > KEPT_ENTRIES) {
 		free(v->entries);
-		v->entries = NULL;
+		v->entries = nullptr;
 		v->room = 0;
 	}
 	v->count = v->wanted = v->refetches = 0;

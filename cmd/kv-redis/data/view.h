@@ -17,7 +17,7 @@
 #include "cmd/kv-redis/data/fields.h"
 #include "cmd/kv-redis/cluster/stored_key.h"
 
-#define VIEW_DELETED ((struct wire_text){ 0 })
+#define VIEW_DELETED ((struct wire_text){})
 
 struct view_entry {
 	size_t key_offset, key_len;     /* the key as JSON, in the view's `keys` */
@@ -35,9 +35,9 @@ struct view_entry {
 	bool changed, value_changed, ttl_changed;       /* the first is set with either of the others */
 	bool needs_write_right;         /* a command that can write has used it */
 	bool may_change;                /* it counts in the view's `operations` as a change */
-	struct wire_text value;         /* if read or changed; p NULL: missing; empty for a hash or set */
+	struct wire_text value;         /* if read or changed; p nullptr: missing; empty for a hash or set */
 	enum redis_type type;
-	struct fields *fields;          /* NULL or empty, unless it is a hash or set */
+	struct fields *fields;          /* nullptr or empty, unless it is a hash or set */
 	struct buf storage;             /* of a value that was decoded or computed */
 	size_t storage_bytes;           /* its part of the view's `storage_bytes` */
 	uint64_t ttl_ms;                /* if read or changed: the remaining time; 0: no timer */
@@ -78,7 +78,7 @@ struct view_entry *view_json_entry(struct view *, struct wire_text key);
 
 /* Returns true if a read of the key would not miss.  Otherwise it counts a miss.  The commit does not depend on the key. */
 bool view_prefetch(struct view *, struct view_entry *, bool wants_value);
-/* Returns the value, or p NULL.  `may_change` reserves an operation for a later change. */
+/* Returns the value, or p nullptr.  `may_change` reserves an operation for a later change. */
 struct wire_text view_get(struct view *, struct view_entry *, bool may_change);
 /* The same without the value, which the fetch can then omit.  The entry has its type and timer. */
 bool view_exists(struct view *, struct view_entry *, bool may_change);
@@ -117,7 +117,7 @@ bool view_wants_outline(const struct view *, const struct view_entry *);
 void view_store(struct view *, struct view_entry *, const struct stored_key *);
 
 struct wire_text view_key(const struct view *, const struct view_entry *);
-/* Returns the entry of a key given as JSON, or NULL. */
+/* Returns the entry of a key given as JSON, or nullptr. */
 const struct view_entry *view_find(const struct view *, struct wire_text key);
 
 #endif

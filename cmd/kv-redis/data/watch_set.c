@@ -34,7 +34,7 @@ void watch_set_clear(struct watch_set *set)
 		linked_list_remove(&set->link);
 	free(set->keys);
 	buf_release(&set->text);
-	*set = (struct watch_set){ 0 };
+	*set = (struct watch_set){};
 }
 
 bool watch_set_is_changed(const struct watch_set *set, const struct view *view)

@@ -26,7 +26,7 @@
 #define ARCHITECTURE AUDIT_ARCH_AARCH64
 #endif
 
-__attribute__((noreturn))
+[[noreturn]]
 static void fail(const char *what, const char *why)
 {
 	die(EXIT_SYSTEM, "cannot isolate the process: %s: %s", what, why);

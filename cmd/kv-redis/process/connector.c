@@ -16,7 +16,7 @@ static int channel = -1;
 
 static bool send_connection(int parent, const struct address *address)
 {
-	int fd = address_connect_begin(address, NULL), error = fd < 0 ? errno : 0;
+	int fd = address_connect_begin(address, nullptr), error = fd < 0 ? errno : 0;
 	bool is_sent = descriptor_send(parent, &error, sizeof(error), 0, fd) >= 0;
 
 	if (fd >= 0)
@@ -24,7 +24,7 @@ static bool send_connection(int parent, const struct address *address)
 	return is_sent;
 }
 
-__attribute__((noreturn))
+[[noreturn]]
 static void serve(int parent, const struct address *address)
 {
 	char request;

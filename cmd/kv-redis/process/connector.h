@@ -14,7 +14,7 @@
 void connector_start(const struct address *);
 
 /* Returns a connected socket that does not block, or -1 and sets errno.  Exits with status 4 if the connector is gone. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int connector_connect(void);
 
 #endif

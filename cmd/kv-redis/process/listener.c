@@ -37,7 +37,7 @@ void listeners_open(struct listeners *l)
 {
 	for (; l->open < l->count; l->open++) {
 		const struct address *a = &l->address[l->open];
-		const char *why = NULL;
+		const char *why = nullptr;
 		int fd = address_listen(a, &why);
 
 		if (fd < 0) {

@@ -23,15 +23,15 @@ static struct {
 
 static void enter(int signal_number)
 {
-	sigaction(signal_number, &caller.action, NULL);
-	sigprocmask(SIG_SETMASK, &caller.mask, NULL);
+	sigaction(signal_number, &caller.action, nullptr);
+	sigprocmask(SIG_SETMASK, &caller.mask, nullptr);
 	caller.function(caller.argument);
 	abort();
 }
 
 static stack_t map_stack(void)
 {
-	char *guard = mmap(NULL, GUARD_BYTES + STACK_BYTES, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
+	char *guard = mmap(nullptr, GUARD_BYTES + STACK_BYTES, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
 
 	if (guard == MAP_FAILED || mprotect(guard + GUARD_BYTES, STACK_BYTES, PROT_READ | PROT_WRITE))
 		die_of_memory(STACK_BYTES);
@@ -53,8 +53,8 @@ void stack_run(void (*function)(void *), void *argument)
 	sigemptyset(&switch_signal);
 	sigaddset(&switch_signal, SWITCH_SIGNAL);
 	/* The signal stays blocked until the old mask and action are saved, because it may already be pending. */
-	if (!sigprocmask(SIG_BLOCK, &switch_signal, &caller.mask) && !sigaltstack(&stack, NULL) &&
+	if (!sigprocmask(SIG_BLOCK, &switch_signal, &caller.mask) && !sigaltstack(&stack, nullptr) &&
 	    !sigaction(SWITCH_SIGNAL, &action, &caller.action) && !raise(SWITCH_SIGNAL))
-		sigprocmask(SIG_UNBLOCK, &switch_signal, NULL);
+		sigprocmask(SIG_UNBLOCK, &switch_signal, nullptr);
 	die(EXIT_SYSTEM, "cannot switch to the server's stack: %s", strerror(errno));
 }

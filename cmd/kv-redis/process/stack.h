@@ -12,7 +12,7 @@
 #define KV_REDIS_STACK_H
 
 /* The function must end the process.  Call this before confinement_enter. */
-__attribute__((noreturn))
+[[noreturn]]
 void stack_run(void (*function)(void *), void *argument);
 
 #endif

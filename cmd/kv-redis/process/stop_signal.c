@@ -23,9 +23,9 @@ void stop_signal_catch(sigset_t *caught)
 	sigfillset(&action.sa_mask);
 	sigemptyset(caught);
 	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++) {
-		if (sigaction(signals[i], NULL, &old) || old.sa_handler == SIG_IGN)
+		if (sigaction(signals[i], nullptr, &old) || old.sa_handler == SIG_IGN)
 			continue;
-		sigaction(signals[i], &action, NULL);
+		sigaction(signals[i], &action, nullptr);
 		sigaddset(caught, signals[i]);
 	}
 }

@@ -40,7 +40,7 @@ static char read_escape(struct wire_text *line)
 		const char digits[] = { line->p[0], line->p[1], '\0' };
 
 		skip(line, 2);
-		return (char)strtol(digits, NULL, 16);
+		return (char)strtol(digits, nullptr, 16);
 	}
 	if (letter)
 		return controls[letter - letters];
@@ -89,7 +89,7 @@ static struct wire_text split_word(struct wire_text *line)
 bool inline_is_http(struct wire_text line, bool is_first)
 {
 	static const char host[] = "host:", version[] = "http/";
-	struct wire_text word = { 0 };
+	struct wire_text word = {};
 	size_t count = 0;
 
 	for (; inline_has_word(&line); count++) {

@@ -9,7 +9,7 @@
 bool inline_has_word(struct wire_text *line);
 
 /* Moves the first word of the line to `out`, without its quotes.  Returns false if the quotes are unbalanced. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool inline_read_word(struct wire_text *line, struct buf *out);
 
 /*

@@ -81,7 +81,7 @@ static bool segment_matches(const struct segment *s, const unsigned char *text, 
 	return i == s->elements;
 }
 
-/* Returns the first match, or NULL if there is none or the steps have run out. */
+/* Returns the first match, or nullptr if there is none or the steps have run out. */
 static const unsigned char *find_segment(const struct segment *s, struct reader text, int64_t *steps_left)
 {
 	if (s->plain) {
@@ -93,7 +93,7 @@ static const unsigned char *find_segment(const struct segment *s, struct reader 
 	for (; (size_t)(text.end - text.at) >= s->elements && *steps_left >= 0; text.at++)
 		if (segment_matches(s, text.at, steps_left))
 			return text.at;
-	return NULL;
+	return nullptr;
 }
 
 /* The first and the last segment have fixed positions.  For each other segment, the first match is as good as any. */
@@ -113,7 +113,7 @@ enum pattern_result pattern_match(struct wire_text pattern_text, struct wire_tex
 		if (last)
 			return segment_matches(&s, text.end - s.elements, steps_left) ? PATTERN_MATCHES : PATTERN_DIFFERS;
 		if (first)
-			at = segment_matches(&s, text.at, steps_left) ? text.at : NULL;
+			at = segment_matches(&s, text.at, steps_left) ? text.at : nullptr;
 		else
 			at = find_segment(&s, text, steps_left);
 		if (!at)

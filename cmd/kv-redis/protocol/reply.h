@@ -12,7 +12,7 @@
 
 void resp_put_status(struct buf *, const char *text);
 /* The text starts with its prefix, such as ERR.  CR and LF become spaces, so that a client's text cannot forge a reply. */
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 void resp_put_error(struct buf *, const char *format, ...);
 /* Appends a status with the type '+', or an error with '-', of any length.  CR and LF become spaces. */
 void resp_put_line(struct buf *, char type, struct wire_text);

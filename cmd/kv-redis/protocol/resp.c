@@ -95,7 +95,7 @@ static void end_command(struct resp_parser *p)
 	p->expects = RESP_COMMAND;
 }
 
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 static void fail(struct resp_parser *p, const char *format, ...)
 {
 	va_list args;
@@ -244,16 +244,16 @@ static size_t feed_bulk_end(struct resp_parser *p, const char *bytes, size_t len
 
 /* --- The fast path --- */
 
-/* Takes a header whose number is positive and short.  Returns the position after it, or NULL. */
+/* Takes a header whose number is positive and short.  Returns the position after it, or nullptr. */
 static inline const char *take_short_header(const char *at, const char *end, char type, uint32_t *number)
 {
 	if (end - at < 1 + SHORT_DIGITS + 2 || at[0] != type || at[1] < '1' || at[1] > '9')
-		return NULL;
+		return nullptr;
 	*number = (uint32_t)(at[1] - '0');
 	at += 2;
 	for (int digits = 1; digits < SHORT_DIGITS && *at >= '0' && *at <= '9'; digits++)
 		*number = 10 * *number + (uint32_t)(*at++ - '0');
-	return memcmp(at, CRLF, 2) ? NULL : at + 2;
+	return memcmp(at, CRLF, 2) ? nullptr : at + 2;
 }
 
 /*

@@ -10,7 +10,7 @@ static const char *const queue_commands[] = {
 	"zinter", "zintercard", "zinterstore", "zlexcount", "zmpop", "zmscore", "zpopmax", "zpopmin", "zrandmember",
 	"zrange", "zrangebylex", "zrangebyscore", "zrangestore", "zrank", "zrem", "zremrangebylex", "zremrangebyrank",
 	"zremrangebyscore", "zrevrange", "zrevrangebylex", "zrevrangebyscore", "zrevrank", "zscan", "zscore", "zunion",
-	"zunionstore", NULL,
+	"zunionstore", nullptr,
 };
 
 static const char *const other_commands[] = {
@@ -20,7 +20,7 @@ static const char *const other_commands[] = {
 	"pfadd", "pfcount", "pfdebug", "pfmerge", "pfselftest", "pubsub", "randomkey", "readonly", "readwrite", "restore",
 	"restore-asking", "sdiff", "sdiffstore", "setbit", "setrange", "sinter", "sintercard", "sinterstore", "slowlog",
 	"smismember", "smove", "sort", "sort_ro", "spop", "spublish", "srandmember", "substr", "sunion", "sunionstore",
-	"swapdb", "touch", NULL,
+	"swapdb", "touch", nullptr,
 };
 
 static bool is_among(const char *const *names, struct wire_text name)
@@ -34,12 +34,12 @@ const char *unsupported_reason(struct wire_text name)
 {
 	if (is_among(queue_commands, name))
 		return "kv-redis has no lists, sorted sets or streams, so job queues are not supported";
-	return is_among(other_commands, name) ? "kv-redis does not support this command" : NULL;
+	return is_among(other_commands, name) ? "kv-redis does not support this command" : nullptr;
 }
 
 bool unsupported_is_help(const struct wire_text *argv, size_t argc)
 {
-	static const char *const parents[] = { "acl", "client", "config", "function", "latency", "module", "script", NULL };
+	static const char *const parents[] = { "acl", "client", "config", "function", "latency", "module", "script", nullptr };
 
 	return argc == 2 && resp_is_word(argv[1], "help") && is_among(parents, argv[0]);
 }

@@ -4,7 +4,7 @@
 
 #include "lib/base/json/value.h"
 
-/* Returns why the command is missing.  Returns NULL if Redis lacks it too, or does not allow it in scripts. */
+/* Returns why the command is missing.  Returns nullptr if Redis lacks it too, or does not allow it in scripts. */
 const char *unsupported_reason(struct wire_text name);
 
 /* True for the HELP of a command whose other subcommands Redis does not allow in scripts. */

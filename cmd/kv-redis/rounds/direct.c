@@ -141,7 +141,7 @@ static bool reply_to_get(struct redis_session *s, struct wire_walk *results, str
 
 static enum backend_outcome reply_to_gets(struct round *r)
 {
-	struct buf scratch = { 0 };
+	struct buf scratch = {};
 	struct wire_walk results;
 	bool is_valid = backend_walk_reply(r->backend, WIRE_NAMES("values"), &results);
 

@@ -72,7 +72,7 @@ static void run_members(struct attempt *a)
 
 	scripts_begin_run(r->scripts, (struct run_conditions){
 		.follows_misses = r->view.misses, .is_stale = a->transaction.is_fetch_stale,
-		.growth_error = a->is_full ? a->error : NULL,
+		.growth_error = a->is_full ? a->error : nullptr,
 	});
 	view_begin_run(&r->view);
 	allowance_reset();

@@ -62,7 +62,7 @@ static const struct stored_key *find_prefetched(const struct stepper *st, struct
 {
 	const struct view_entry *e = view_find(&st->prefetched, key);
 
-	return e && e->fetched ? &e->stored : NULL;
+	return e && e->fetched ? &e->stored : nullptr;
 }
 
 static bool is_next_key_prefetched(struct stepper *st, const struct redis_session *s, const struct call *c)
@@ -179,7 +179,7 @@ bool stepper_run(struct stepper *st, struct redis_session *s, bool may_wait)
 	if (outcome == BACKEND_UNAVAILABLE || outcome == BACKEND_UNKNOWN)
 		redis_session_refuse_received(s);
 	listing_free(s->listing);
-	s->listing = NULL;
+	s->listing = nullptr;
 	s->steps = 0;
 	s->retry_ns = 0;
 	s->is_at_step = false;

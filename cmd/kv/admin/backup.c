@@ -28,10 +28,10 @@ static const uint64_t FIRST_NS = 20 * SECOND_NS, PIECE_NS = 10 * SECOND_NS;
 
 enum { BEGINNINGS_MAX = 5 };
 
-/* The output file; path NULL: standard output. */
+/* The output file; path nullptr: standard output. */
 struct target { char *path, *part; int fd; };
 
-/* The incomplete file to remove at exit, or NULL. */
+/* The incomplete file to remove at exit, or nullptr. */
 static const char *leftover;
 
 /* why: the reason if the node stops sending pieces. */
@@ -39,14 +39,14 @@ struct piece { uint64_t number, offset, took_ns; struct buf data; bool done; cha
 
 /* --- The file --- */
 
-__attribute__((noreturn))
+[[noreturn]]
 static void cannot(const char *what, const char *path)
 {
 	die(EXIT_SYSTEM, "cannot %s '%s': %s", what, path, strerror(errno));
 }
 
 /* Exits after a failed write or flush.  The exit removes the incomplete file. */
-__attribute__((noreturn))
+[[noreturn]]
 static void cannot_write(const struct target *t)
 {
 	if (!t->path)
@@ -106,7 +106,7 @@ static void finish_target(struct target *t)
 		cannot_write(t);
 	if (rename(t->part, t->path))
 		cannot("rename", t->part);
-	leftover = NULL;
+	leftover = nullptr;
 	if (durable_name(t->path))
 		cannot("flush the directory of", t->path);
 	close(t->fd);
@@ -202,7 +202,7 @@ static bool fetch(struct command *c, const struct target *t, char why[static CLI
 
 void command_backup(struct command *c)
 {
-	struct target t = { 0 };
+	struct target t = {};
 	char why[CLIENT_TEXT_BYTES];
 	int beginnings = 1;
 

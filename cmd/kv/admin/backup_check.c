@@ -44,7 +44,7 @@ static void verify(int fd, const char *name, struct backup_reader *reader, struc
 {
 	static char bytes[READ_BYTES];
 	size_t len = read_some(fd, name, bytes);
-	const char *wrong = NULL;
+	const char *wrong = nullptr;
 
 	if (!len)
 		die(EXIT_DATA, "'%s', line 1, byte 0: the file is empty", name);
@@ -77,7 +77,7 @@ static void put_count(struct buf *text, uint64_t count, const char *noun)
 
 static void print_text(const struct backup_head *head, const struct contents *contents)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	buf_printf(&text, "valid: index %" PRIu64, head->index + contents->offset);
 	if (head->program)
@@ -94,7 +94,7 @@ void command_backup_check(struct command *c)
 {
 	int fd = source_open(c, c->operand[0], "the backup");
 	struct backup_reader *reader = backup_new();
-	struct contents contents = { 0 };
+	struct contents contents = {};
 
 	verify(fd, source_name(c->operand[0]), reader, &contents);
 	if (c->json)

@@ -28,7 +28,7 @@ struct health {
 	bool probed;                    /* the current attempt has sent its probes */
 	bool written, read, healthy;
 	struct census all;
-	const struct census_node *view; /* the node whose status outranks the others; NULL: no node has replied */
+	const struct census_node *view; /* the node whose status outranks the others; nullptr: no node has replied */
 	json_int_t target;              /* the view's commit index */
 	bool settled;                   /* the target includes the probe, and is fixed so that busy members reach it */
 	bool machine;                   /* the nodes run a --machine program, whose reads are commands too */
@@ -43,7 +43,7 @@ static const char *trouble(const struct health *h, const char *name)
 {
 	const struct census_node *n = census_find(&h->all, name);
 	const json_t *follower = json_object_get(json_object_get(h->view->status, "followers"), name);
-	const json_t *match = h->settled ? json_object_get(follower, "match_index") : NULL;
+	const json_t *match = h->settled ? json_object_get(follower, "match_index") : nullptr;
 	bool acked = match && json_integer_value(match) >= h->target;
 	bool replies = n && n->status && monotonic_ns() < n->heard_ns + CENSUS_PATIENCE_NS;
 	/* A follower may learn only from the next heartbeat that the last entry is committed. */
@@ -79,7 +79,7 @@ static void retry(struct health *h)
 	h->current->link = c->client.link;
 }
 
-/* Sends a request to a member, or to the usual destination if that is NULL.  The next attempt repairs a failure. */
+/* Sends a request to a member, or to the usual destination if that is nullptr.  The next attempt repairs a failure. */
 static void post(struct health *h, enum msg_id id, const char *type, const char *member)
 {
 	struct request r = census_request(h->command, member);
@@ -98,15 +98,15 @@ static void post(struct health *h, enum msg_id id, const char *type, const char 
 /* Polls the statuses.  Sends the probes once per attempt, as soon as a status shows which state machine runs. */
 static void ask(struct health *h)
 {
-	post(h, STATUS, "status", NULL);
+	post(h, STATUS, "status", nullptr);
 	if (!h->view || h->current->link.out < 0)
 		return;
 	for (size_t i = 0; census_member(h->view, i) && !h->hidden; i++)
 		post(h, MEMBER_STATUS, "status", census_member(h->view, i));
 	if (!h->probed && !h->written)
-		post(h, WRITE, h->machine ? "apply" : "cas", NULL);
+		post(h, WRITE, h->machine ? "apply" : "cas", nullptr);
 	if (!h->probed && !h->read && !h->machine)
-		post(h, READ, "read", NULL);
+		post(h, READ, "read", nullptr);
 	h->probed = true;
 }
 
@@ -126,7 +126,7 @@ static void take(struct health *h, const struct wire_line *reply)
 		h->machine = json_object_get(n->status, "machine_commands");
 	}
 	if (client_is_reply(reply, MEMBER_STATUS)) {
-		h->named |= n != NULL;
+		h->named |= n != nullptr;
 		h->hidden = !h->named;
 	} else if (is_write && client_is_error(reply, h->machine ? WIRE_CRASH : WIRE_NO_KEY)) {
 		h->written = true;
@@ -194,13 +194,13 @@ static void report_disks(const struct health *h, struct buf *line, json_t *objec
 {
 	static const char *const units[] = { "KiB", "MiB", "GiB", "TiB", "PiB" };
 	json_t *free_bytes = json_object(), *low = json_array();
-	const struct census_node *least = NULL;
+	const struct census_node *least = nullptr;
 	size_t unit = 0;
 	double amount;
 
 	for (size_t i = 0; census_member(h->view, i); i++) {
 		const struct census_node *n = census_find(&h->all, census_member(h->view, i));
-		json_t *bytes = n ? json_object_get(n->status, "disk_free_bytes") : NULL;
+		json_t *bytes = n ? json_object_get(n->status, "disk_free_bytes") : nullptr;
 
 		if (!bytes)
 			continue;
@@ -270,13 +270,13 @@ static bool has_applied_up_to(const struct census_node *n, json_int_t index)
 	return census_number(n, "last_index") == index && census_number(n, "last_applied") == index;
 }
 
-/* Returns a member that only the first of the two nodes lists, or NULL. */
+/* Returns a member that only the first of the two nodes lists, or nullptr. */
 static const char *extra_member(const struct census_node *n, const struct census_node *other)
 {
 	for (size_t i = 0; census_member(n, i); i++)
 		if (!census_lists(other, census_member(n, i)))
 			return census_member(n, i);
-	return NULL;
+	return nullptr;
 }
 
 /* The initial members are not in the log, so nodes with equal logs disagree if they were started with different lists. */
@@ -348,7 +348,7 @@ static void report_lease_shares(const struct health *h, struct buf *line, json_t
 static json_t *report(const struct health *h, struct buf *line)
 {
 	const struct command *c = h->command;
-	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : NULL;
+	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : nullptr;
 	const char *why = *h->why || h->view ? h->why : h->current->why;
 	bool has_defect = report_differences(h, line) || report_repair(h, line) || report_other_members(h, line) ||
 			  report_exhausted_leases(h, line) || report_refused_clients(h, line) ||
@@ -357,7 +357,7 @@ static json_t *report(const struct health *h, struct buf *line)
 	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
 
 	if (has_defect)
-		why = NULL;
+		why = nullptr;
 	else if (healthy)
 		buf_printf(line, "leader %s", leader ? leader : "unknown");
 	else if (h->view)
@@ -420,7 +420,7 @@ static void run_probes(struct health *h)
 json_t *health_check(struct command *c, struct buf *text)
 {
 	struct health *h = must_calloc(1, sizeof(*h));
-	json_t *verdict = NULL;
+	json_t *verdict = nullptr;
 
 	h->command = c;
 	run_probes(h);

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-/* Returns the object for --json, and appends the text after the verdict.  Returns NULL and the error if a router has replied. */
+/* Returns the object for --json, and appends the text after the verdict.  Returns nullptr and the error if a router has replied. */
 json_t *health_check(struct command *, struct buf *text);
 
 #endif

@@ -49,7 +49,7 @@ static void await_markers(const struct command *c, struct shards *all, struct bu
 static json_t *check_group(const struct command *c, const char *name, struct buf *lines)
 {
 	struct command *group = shards_open_command(c, name);
-	struct buf text = { 0 };
+	struct buf text = {};
 	json_t *verdict = health_check(group, &text);
 
 	if (!verdict)
@@ -63,7 +63,7 @@ static json_t *check_group(const struct command *c, const char *name, struct buf
 /* Replaces the router's error in `text` with the summary. */
 static json_t *check_groups(const struct command *c, struct buf *text, struct buf *lines)
 {
-	struct shards all = { 0 };
+	struct shards all = {};
 	json_t *groups, *verdict;
 
 	if (!shards_fetch(&all, c))
@@ -92,7 +92,7 @@ static json_t *check_groups(const struct command *c, struct buf *text, struct bu
 
 void command_health(struct command *c)
 {
-	struct buf text = { 0 }, lines = { 0 };
+	struct buf text = {}, lines = {};
 	json_t *verdict = health_check(c, &text);
 	enum exit_status status;
 
@@ -103,7 +103,7 @@ void command_health(struct command *c)
 		command_print_object(json_incref(verdict));
 	} else {
 		command_print_line("%s: %.*s", word_of(verdict), (int)text.len, text.at);
-		for (const char *line = NULL; (line = buf_next_string(&lines, line));)
+		for (const char *line = nullptr; (line = buf_next_string(&lines, line));)
 			command_print_line("%s", line);
 	}
 	json_decref(verdict);

@@ -1,7 +1,7 @@
 /* health_hosts: see health_hosts.h */
 #include "cmd/kv/admin/health_hosts.h"
 
-/* Returns the next member that has replied, or NULL.  *index starts at 0. */
+/* Returns the next member that has replied, or nullptr.  *index starts at 0. */
 static const struct census_node *next_member(const struct census *all, const struct census_node *view, size_t *index)
 {
 	while (census_member(view, *index)) {
@@ -10,7 +10,7 @@ static const struct census_node *next_member(const struct census *all, const str
 		if (n && n->status)
 			return n;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static const char *refusal_of(const struct census_node *n)

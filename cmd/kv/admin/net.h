@@ -5,14 +5,14 @@
 #include "lib/base/cli/opt.h"
 #include "cmd/kv/command/command.h"
 
-/* Returns the i-th command of `kv net`, or NULL after the last.  The faults come first. */
+/* Returns the i-th command of `kv net`, or nullptr after the last.  The faults come first. */
 const struct opt_command *net_command(size_t i);
 
 /* Appends the names of the faults, as "a, b and c". */
 void net_list_faults(struct buf *);
 
 /*
- * Exits with a usage error unless the first operand is a command of `kv net`.  Needs no server.  The operands end with NULL.
+ * Exits with a usage error unless the first operand is a command of `kv net`.  Needs no server.  The operands end with nullptr.
  * `kv` is the start of a command that the user can paste.
  */
 void net_check_command(const char *kv, char **operand);

@@ -92,7 +92,7 @@ static bool list_nodes(struct command *c, struct survey *s)
 static size_t ask_nodes(struct command *c, struct survey *s, uint64_t deadline_ns)
 {
 	struct census *all = &s->census;
-	uint64_t msg_id[CENSUS_NODES_MAX] = { 0 };
+	uint64_t msg_id[CENSUS_NODES_MAX] = {};
 	size_t asked = 0, replies = 0;
 	struct wire_line reply;
 
@@ -164,7 +164,7 @@ static bool is_confirmed_leader(const struct census *all, const struct census_no
 
 	for (size_t i = 0; i < voters && census_member(n, i); i++) {
 		const struct census_node *voter = census_find(all, census_member(n, i));
-		const char *named = voter ? json_string_value(json_object_get(voter->status, "leader")) : NULL;
+		const char *named = voter ? json_string_value(json_object_get(voter->status, "leader")) : nullptr;
 
 		votes += named && !strcmp(named, n->name);
 	}
@@ -179,10 +179,10 @@ static bool share_member(const struct census_node *a, const struct census_node *
 	return false;
 }
 
-/* Returns the leader, or NULL.  Exits if the nodes form several clusters. */
+/* Returns the leader, or nullptr.  Exits if the nodes form several clusters. */
 static const struct census_node *find_leader(const struct command *c, const struct census *all)
 {
-	const struct census_node *leader = NULL, *first = NULL;
+	const struct census_node *leader = nullptr, *first = nullptr;
 
 	for (const struct census_node *n = all->node; n < all->node + all->nodes; n++) {
 		if (!census_lists(n, n->name))
@@ -253,7 +253,7 @@ static bool find_stopped(struct command *c, enum fault_kind kind, char name[stat
 {
 	const char *state = kind == FAULT_ORDER_CRASH ? "crashed" : "paused";
 	struct wire_walk faults = data_array(c, command_call(c, &(struct request){ .type = "faults" }), "faults");
-	struct buf names = { 0 };
+	struct buf names = {};
 
 	for (struct wire_value fault; wire_walk_next(&faults, &fault);) {
 		struct plan_error error;
@@ -290,7 +290,7 @@ static bool needs_leader(struct command *c, const char *nodes)
 
 bool net_name_leader(struct command *c, struct fault_order *o, char leader[static WIRE_NAME_BYTES_MAX + 1])
 {
-	struct buf nodes = { 0 };
+	struct buf nodes = {};
 	bool is_found = false;
 
 	if (!needs_leader(c, o->nodes))
@@ -335,7 +335,7 @@ static bool put_role(struct buf *b, struct survey *s, enum role role)
 static bool name_roles(char **named, struct survey *s, const char *operand)
 {
 	const bool is_link = strchr(operand, '>');
-	struct buf b = { 0 };
+	struct buf b = {};
 	bool is_complete = true;
 
 	for (const char *p = operand; *p; p += word_at(p).len) {
@@ -358,7 +358,7 @@ static void print_advice(const struct command *c, struct survey *s)
 {
 	const size_t count = c->operands - 1;
 	char **named = must_calloc(count, sizeof(*named));
-	struct buf line = { 0 };
+	struct buf line = {};
 	bool is_complete = true;
 
 	command_put_invocation(&line, c->has_server_option ? c->servers : "");

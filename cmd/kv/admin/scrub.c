@@ -39,7 +39,7 @@ static bool comparison_is(const struct census_node *n, const char *outcome)
 static void start_check(struct census *all, const struct census_node *n, struct check *check)
 {
 	struct request request;
-	const struct wire_line *reply = NULL;
+	const struct wire_line *reply = nullptr;
 	uint64_t code, scrubs;
 
 	memcpy(check->name, n->name, sizeof(check->name));
@@ -84,7 +84,7 @@ static bool is_busy(const struct census *all, const struct check *check)
 /* Prints the node's line if it differs from any peer, which only that peer may have noticed yet. */
 static bool report_differences(const struct census *all, const struct census_node *n)
 {
-	struct buf peers = { 0 };
+	struct buf peers = {};
 	const char *name;
 	json_t *index;
 

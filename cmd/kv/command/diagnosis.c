@@ -65,7 +65,7 @@ static bool is_hopeless(struct command *c, struct client *probe, const json_t *e
 static void report(struct command *c, struct client *probe)
 {
 	json_t *exits = command_exits(c, false);
-	struct buf cause = { 0 };
+	struct buf cause = {};
 
 	if (json_array_size(exits) && diagnosis.may_give_up && is_hopeless(c, probe, exits)) {
 		c->timeout = DELAY;
@@ -89,7 +89,7 @@ static void diagnose(void *command)
 	if (monotonic_ns() < diagnosis.due_ns)
 		return;
 	diagnosis.due_ns = UINT64_MAX;
-	c->client.link.while_waiting = NULL;
+	c->client.link.while_waiting = nullptr;
 	client_init(&probe, c->client.to);
 	link_init(&probe.link, c->address, c->addresses);
 	if (!knows_leader(&probe))

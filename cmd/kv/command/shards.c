@@ -55,7 +55,7 @@ bool shards_fetch(struct shards *all, const struct command *c)
 
 	if (c->to || !c->addresses)
 		return false;
-	router = shards_open_command(c, NULL);
+	router = shards_open_command(c, nullptr);
 	reply = command_ask(router, &(struct request){ .type = "shards" });
 	is_router = client_is(reply, "shards_ok") && parse_shards(all, reply);
 	shards_close_command(router);

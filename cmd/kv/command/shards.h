@@ -22,7 +22,7 @@ struct shards {
 };
 
 /* Replaces the shards with the current ones.  Returns false if the server is not such a router, and exits if it is silent. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool shards_fetch(struct shards *, const struct command *);
 /* Appends the group `meta` if the network has one.  It stores the ring, and owns no keys. */
 void shards_add_meta(struct shards *, const struct command *);
@@ -30,7 +30,7 @@ void shards_release(struct shards *);
 /* True for the first shard of each group. */
 bool shards_starts_group(const struct shards *, size_t i);
 
-/* Returns a copy of the command with a connection of its own, to this group or, if that is NULL, to the router. */
+/* Returns a copy of the command with a connection of its own, to this group or, if that is nullptr, to the router. */
 struct command *shards_open_command(const struct command *, const char *group);
 void shards_close_command(struct command *);
 

@@ -48,12 +48,12 @@ void source_read(struct buf *b, int fd, const char *path)
 
 void source_read_text(struct buf *b, int fd, const char *path, struct text_decoder *decoder)
 {
-	struct buf raw = { 0 };
+	struct buf raw = {};
 
 	source_read(&raw, fd, path);
 	if (raw.len)    /* an empty piece would mean the end */
 		b->len += text_decode(decoder, buf_room(b, text_room(raw.len)), raw.at, raw.len);
-	b->len += text_decode(decoder, buf_room(b, text_room(0)), NULL, 0);
+	b->len += text_decode(decoder, buf_room(b, text_room(0)), nullptr, 0);
 	buf_release(&raw);
 }
 

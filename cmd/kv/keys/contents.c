@@ -46,7 +46,7 @@ static bool has_name(const struct contents *c, enum field kind, struct wire_text
 	return has_hash(c, hash_of(kind, name));
 }
 
-/* Returns NULL, or an error if an earlier record of this kind has the name. */
+/* Returns nullptr, or an error if an earlier record of this kind has the name. */
 static const char *add_name(struct contents *c, enum field kind, struct wire_text name)
 {
 	struct hash hash = hash_of(kind, name);
@@ -56,7 +56,7 @@ static const char *add_name(struct contents *c, enum field kind, struct wire_tex
 	if (!index_add(&c->by_hash, &c->memory, hash.word[0], c->by_hash.count))
 		die(EXIT_SYSTEM, "out of memory");
 	buf_add(&c->hashes, &hash, sizeof(hash));
-	return NULL;
+	return nullptr;
 }
 
 /* --- Records --- */
@@ -124,7 +124,7 @@ static const char *add_lock(struct contents *c, const struct wire_value *field)
 	if (add_name(c, LOCK, field[LEASE].json))
 		return repeated;
 	if (field[TOKEN].kind == WIRE_ABSENT)
-		return has_name(c, KEY, field[LOCK].json) ? NULL : misplaced;
+		return has_name(c, KEY, field[LOCK].json) ? nullptr : misplaced;
 	c->keys++;
 	return add_name(c, KEY, field[LOCK].json);
 }

@@ -25,7 +25,7 @@ struct contents {
 	struct memory memory;
 };
 
-/* Adds the next record after the header.  Returns NULL, or why the record cannot be there. */
+/* Adds the next record after the header.  Returns nullptr, or why the record cannot be there. */
 const char *contents_add(struct contents *, struct wire_text record);
 void contents_release(struct contents *);
 

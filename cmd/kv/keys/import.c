@@ -70,11 +70,11 @@ static void show(struct import *im)
 	fprintf(stderr, "\r\033[K%ju lines stored", (uintmax_t)im->stored);
 }
 
-/* Ends the import when the oldest request has no final reply.  why NULL: there was no answer. */
-__attribute__((noreturn))
+/* Ends the import when the oldest request has no final reply.  why nullptr: there was no answer. */
+[[noreturn]]
 static void give_up(const struct import *im, const char *why)
 {
-	const char *refusal = why ? NULL : pipeline_refusal(im->pipeline);
+	const char *refusal = why ? nullptr : pipeline_refusal(im->pipeline);
 
 	end_show(im);
 	if (im->stored)
@@ -130,7 +130,7 @@ static void hear_one(struct import *im)
 	uint64_t code;
 
 	if (!answer)
-		give_up(im, NULL);
+		give_up(im, nullptr);
 	if (split_is_needed(answer) && !im->direct && !im->command->condition) {
 		im->splits = true;
 		return;
@@ -184,7 +184,7 @@ static void send(struct import *im, const char *type)
 		hear(im);
 	im->last[im->sent++ % PIPELINE_MAX] = im->line;
 	pipeline_send(im->pipeline, r);
-	im->request.members = (struct buf){ 0 };
+	im->request.members = (struct buf){};
 	im->operations = 0;
 	if (!im->direct)
 		hear(im);
@@ -245,7 +245,7 @@ static void hear_all(struct import *im)
 
 /* --- Lines --- */
 
-__attribute__((noreturn))
+[[noreturn]]
 static void refuse(struct import *im, const char *why)
 {
 	uint64_t wrong = im->line--;
@@ -269,7 +269,7 @@ static void put(struct import *im, const struct operation *op)
 	if (!im->operations) {
 		buf_puts(b, TXN_FIELD "[");
 		buf_puts(b, condition ? condition : "");
-		im->operations = condition != NULL;
+		im->operations = condition != nullptr;
 	}
 	im->line_of[im->operations] = im->line;
 	if (im->operations++)
@@ -338,21 +338,21 @@ static bool is_object(struct wire_value value)
 	return value.kind && *value.json.p == '{';
 }
 
-/* For an object such as {"key":"a","value":1}, returns the jq filter that makes it a pair.  Otherwise returns NULL. */
+/* For an object such as {"key":"a","value":1}, returns the jq filter that makes it a pair.  Otherwise returns nullptr. */
 static const char *record_filter(struct wire_value value)
 {
 	struct wire_value field[4];
 
 	if (!is_object(value))
-		return NULL;
+		return nullptr;
 	wire_body(WIRE_NAMES("key", "value", "Key", "Value"), value.json, field);
 	if (field[0].kind && field[1].kind)
 		return "[.key, .value]";
-	return field[2].kind && field[3].kind ? "[.Key, .Value]" : NULL;
+	return field[2].kind && field[3].kind ? "[.Key, .Value]" : nullptr;
 }
 
 /* Refuses a JSON value that is not a pair, with the jq command that converts it. */
-__attribute__((noreturn))
+[[noreturn]]
 static void refuse_shape(struct import *im, struct wire_value line, const char *more)
 {
 	struct wire_value first = { .kind = WIRE_ABSENT };
@@ -363,7 +363,7 @@ static void refuse_shape(struct import *im, struct wire_value line, const char *
 		refuse(im, "operations need --operations");
 	value_elements(line, &first, 1);
 	if (im->command->operations || (!is_object(line) && !is_object(first)))
-		refuse(im, *line.json.p == '[' ? SPLIT : NULL);
+		refuse(im, *line.json.p == '[' ? SPLIT : nullptr);
 	if (record_filter(line))
 		snprintf(why, sizeof(why), "convert the objects with jq -c '%s'", record_filter(line));
 	else if (record_filter(first))
@@ -405,7 +405,7 @@ static void check_ambiguous(struct import *im, struct wire_value line)
 
 static void take(struct import *im, const char *line, size_t len)
 {
-	struct operation op = { 0 };
+	struct operation op = {};
 	struct wire_value value;
 	struct json_scan why;
 

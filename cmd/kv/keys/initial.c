@@ -25,7 +25,7 @@ static struct wire_text key_of(const struct version *v)
 
 static void add_version(struct versions *all, const struct wire_value *key, const struct wire_value *value)
 {
-	struct buf scratch = { 0 };
+	struct buf scratch = {};
 	struct wire_text name = canon(key->json, &scratch);
 	struct version v = { .key_len = name.len, .order = all->count };
 
@@ -117,7 +117,7 @@ static uint64_t next_index(struct watch_stream *w)
 
 void initial_keys(struct watch_stream *w, const char *prefix, initial_report *report)
 {
-	struct versions all = { 0 };
+	struct versions all = {};
 	struct watch_event event;
 	uint64_t end;
 	bool beyond = false;

@@ -47,9 +47,9 @@ static bool put_row(const struct command *c, const struct kind *kind, const stru
 /* Stores the last name in `after`, or empties that if no page follows. */
 static void print_page(const struct command *c, const struct kind *kind, const struct wire_line *reply, struct buf *after)
 {
-	struct wire_value more = data_member(c, reply, "more"), item, field[FIELDS] = { 0 };
+	struct wire_value more = data_member(c, reply, "more"), item, field[FIELDS] = {};
 	struct wire_walk items = data_array(c, reply, "items");
-	struct buf out = { 0 };
+	struct buf out = {};
 
 	while (wire_walk_next(&items, &item)) {
 		if (*item.json.p != '{')
@@ -105,12 +105,12 @@ static void require_page(const struct command *c, const struct kind *kind, const
 	die(command_exit(code), "cannot list the %s: %s", kind->request, text);
 }
 
-/* Returns false, without any output, if the server is a shard router, and then fills in `shards` unless that is NULL. */
+/* Returns false, without any output, if the server is a shard router, and then fills in `shards` unless that is nullptr. */
 static bool list_cluster(struct command *c, struct shards *shards)
 {
 	static const struct kind kinds[] = { { "lease", "leases" }, { "lock", "locks" } };
 	static bool has_heading;
-	struct buf after = { 0 };
+	struct buf after = {};
 
 	for (const struct kind *kind = kinds; kind < kinds + sizeof(kinds) / sizeof(*kinds); kind++) {
 		do {
@@ -132,7 +132,7 @@ static bool list_cluster(struct command *c, struct shards *shards)
 
 void command_leases(struct command *c)
 {
-	struct shards shards = { 0 };
+	struct shards shards = {};
 	bool is_router = !list_cluster(c, &shards);
 
 	if (is_router)

@@ -183,12 +183,12 @@ static void turn_page(struct merge *m, struct stream *s)
 		request_page(m, s);
 }
 
-/* Returns the stream's next item, or NULL at its end or after an obstacle. */
+/* Returns the stream's next item, or nullptr at its end or after an obstacle. */
 static const struct item *peek(struct merge *m, struct stream *s)
 {
 	while (s->current.position == s->current.count) {
 		if (s->state == NEXT_NONE || m->obstacle.len)
-			return NULL;
+			return nullptr;
 		if (s->state == NEXT_READY)
 			turn_page(m, s);
 		else
@@ -200,8 +200,8 @@ static const struct item *peek(struct merge *m, struct stream *s)
 /* The same for the least item of all streams, which it consumes. */
 static const struct item *pop_least(struct merge *m)
 {
-	const struct item *least = NULL;
-	struct stream *source = NULL;
+	const struct item *least = nullptr;
+	struct stream *source = nullptr;
 
 	for (struct stream *s = m->stream; s < m->stream + m->shards.count; s++) {
 		const struct item *item = peek(m, s);
@@ -212,7 +212,7 @@ static const struct item *pop_least(struct merge *m)
 		}
 	}
 	if (!least || m->obstacle.len)
-		return NULL;
+		return nullptr;
 	source->current.position++;
 	return least;
 }
@@ -276,7 +276,7 @@ bool merge_list(const struct command *c, const char *prefix, merge_visit *visit,
 	bool is_router = shards_fetch(&m.shards, c);
 
 	if (is_router) {
-		m.command = shards_open_command(c, NULL);
+		m.command = shards_open_command(c, nullptr);
 		m.pipeline = pipeline_new(m.command);
 		while (!run_pass(&m, visit, context))
 			await_new_shards(&m);

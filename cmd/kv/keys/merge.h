@@ -16,7 +16,7 @@
 typedef void merge_visit(void *context, struct wire_text pair, const struct wire_value key_and_value[2], bool has_size);
 
 /* Returns false, without any visit, if the server is not a shard router.  Exits if keys are unavailable for the time of -t. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool merge_list(const struct command *, const char *prefix, merge_visit *, void *context);
 
 #endif

@@ -324,7 +324,7 @@ const struct wire_line *pipeline_receive(struct pipeline *p)
 		uint64_t deadline_ns = deadline(p) + (awaits_refusal ? LAST_REFUSAL_NS : 0);
 
 		if (monotonic_ns() >= deadline_ns || link_is_gone(&p->client->link))
-			return NULL;
+			return nullptr;
 		if (p->retry.state == RETRY_FAILED)
 			send_again(p);
 		else if (oldest->again)
@@ -344,7 +344,7 @@ const char *pipeline_refusal(struct pipeline *p)
 {
 	const struct pending *oldest = pending(p, p->first);
 
-	return oldest->is_full && oldest->refusals == oldest->tries ? p->refusal : NULL;
+	return oldest->is_full && oldest->refusals == oldest->tries ? p->refusal : nullptr;
 }
 
 const struct wire_line *pipeline_must_receive(struct pipeline *p)

@@ -24,7 +24,7 @@ bool pipeline_full(const struct pipeline *);
 /* Sends the request, and takes ownership of its members. */
 void pipeline_send(struct pipeline *, struct request);
 
-/* Waits for the reply to the oldest request, valid until the next call.  NULL: no reply within the time of -t. */
+/* Waits for the reply to the oldest request, valid until the next call.  nullptr: no reply within the time of -t. */
 const struct wire_line *pipeline_receive(struct pipeline *);
 
 /* The same, but exits with status 4 if there is no reply. */

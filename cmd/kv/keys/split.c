@@ -19,7 +19,7 @@ struct split {
 	struct pipeline *pipeline;
 	struct operation *operation;
 	size_t count, room;
-	const char *next_refusal;       /* why the operation at `count` cannot run, or NULL */
+	const char *next_refusal;       /* why the operation at `count` cannot run, or nullptr */
 	bool is_located;
 	uint64_t progress_ns;
 	struct split_result result;
@@ -36,7 +36,7 @@ static void fail(struct split *s, enum exit_status status, const char *why)
 	snprintf(s->result.why, sizeof(s->result.why), "%s", why);
 }
 
-/* `reply` is NULL after a timeout. */
+/* `reply` is nullptr after a timeout. */
 static void fail_with_reply(struct split *s, const struct wire_line *reply)
 {
 	const char *why = s->command->client.why;

@@ -55,7 +55,7 @@ static bool is_so(struct command *c, uint64_t since, uint64_t deadline_ns)
 	buf_release(&r.members);
 	if (!answer)
 		return false;
-	error = client_error(answer, &code, NULL);
+	error = client_error(answer, &code, nullptr);
 	if (error && code != WIRE_NO_KEY && code != WIRE_PRECONDITION)
 		finish(command_expect(c, answer, r.type));
 	if (error != (what_of(c) == HAS_CHANGED))
@@ -71,7 +71,7 @@ static bool ends(const struct command *c, const struct watch_event *event)
 	return event->value.kind || what_of(c) == HAS_CHANGED;
 }
 
-__attribute__((noreturn))
+[[noreturn]]
 static void die_too_late(const struct command *c, const struct watch_stream *w)
 {
 	static const char *const awaited[] = {

@@ -127,8 +127,8 @@ static void check_alive(struct watch_stream *w, const struct wire_line *status)
 	w->lines = lines;
 }
 
-/* why: the reason that the connection was lost, or NULL if the node is silent. */
-__attribute__((noreturn))
+/* why: the reason that the connection was lost, or nullptr if the node is silent. */
+[[noreturn]]
 static void die_of_old(const struct watch_stream *w, const char *why)
 {
 	if (why)
@@ -239,7 +239,7 @@ static struct buf request_members(struct watch_stream *w, uint64_t deadline_ns)
 {
 	uint64_t id = send_request(w, &(struct request){ .type = "status" }, 0, deadline_ns);
 	struct wire_line line;
-	struct buf copy = { 0 };
+	struct buf copy = {};
 
 	while (id && !copy.len && receive(w, &line, deadline_ns) == 1)
 		if (client_is_reply(&line, id))
@@ -250,12 +250,12 @@ static struct buf request_members(struct watch_stream *w, uint64_t deadline_ns)
 /* Tries each member, because another one may keep older changes.  NO_REPLY: some members did not reply. */
 static enum start_result start_elsewhere(struct watch_stream *w, uint64_t deadline_ns)
 {
-	static const char *const names[] = { "voters", "learners", NULL };
+	static const char *const names[] = { "voters", "learners", nullptr };
 	struct buf status = request_members(w, earlier(deadline_ns, monotonic_ns() + PATIENCE_NS));
 	struct wire_line line = { .body = { status.at, status.len } };
 	enum start_result all = status.len ? REFUSED : NO_REPLY;
 	char name[WIRE_NAME_BYTES_MAX + 1];
-	struct wire_value list[2] = { { 0 } }, item;
+	struct wire_value list[2] = {}, item;
 	struct wire_walk walk;
 
 	if (status.len)
@@ -274,7 +274,7 @@ static enum start_result start_elsewhere(struct watch_stream *w, uint64_t deadli
 	return all;
 }
 
-__attribute__((noreturn))
+[[noreturn]]
 static void die_refused(const struct watch_stream *w)
 {
 	if (w->forgotten)
@@ -481,7 +481,7 @@ static bool deliver_early(struct watch_stream *w, struct watch_event *event)
 
 	buf_release(&w->current);
 	w->current = *next;
-	*next = (struct buf){ 0 };
+	*next = (struct buf){};
 	return w->current.len &&
 	       handle_event(w, &(struct wire_line){ .body = { w->current.at, w->current.len } }, event);
 }
@@ -505,7 +505,7 @@ bool watch_stream_next(struct watch_stream *w, struct watch_event *event, uint64
 		if (rc == 1 || (rc == 0 && !is_waiting(w)))
 			continue;
 		if (w->old)
-			die_of_old(w, rc ? w->command->client.why : NULL);
+			die_of_old(w, rc ? w->command->client.why : nullptr);
 		link_close(&w->command->client.link);
 		w->id = 0;
 	}

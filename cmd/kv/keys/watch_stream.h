@@ -54,15 +54,15 @@ void watch_stream_init(struct watch_stream *, struct command *, uint64_t from);
 void watch_stream_release(struct watch_stream *);
 
 /* Starts the watch, after which no change is missed.  Returns false if the deadline passes first. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool watch_stream_start(struct watch_stream *, uint64_t deadline_ns);
 
 /* The next event, valid until the next call; false after the deadline, or at `stop`. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool watch_stream_next(struct watch_stream *, struct watch_event *, uint64_t deadline_ns);
 
 /* Sets `stop` to the cluster's next index.  Returns false if the nodes do not report that index within the timeout. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool watch_stream_stop_at_present(struct watch_stream *);
 
 /* Ends the watch, so that the client can send other requests.  The next watch_stream_next resumes without a gap. */

@@ -39,23 +39,23 @@ static bool is_ours(struct child *c)
 		return false;
 	name_end = memrchr(text, ')', fread(text, 1, sizeof(text) - 1, file));
 	fclose(file);
-	parent = name_end ? strtol(name_end + strlen(") S"), NULL, 10) : 0;
-	c->pid = (pid_t)strtol(text, NULL, 10);         /* simtime translates pids here, but not in the lists */
+	parent = name_end ? strtol(name_end + strlen(") S"), nullptr, 10) : 0;
+	c->pid = (pid_t)strtol(text, nullptr, 10);         /* simtime translates pids here, but not in the lists */
 	return parent == c->parent || parent == getpid();
 }
 
 static void add_children(struct buf *queue, pid_t parent)
 {
 	char text[TEXT_BYTES];
-	glob_t lists = { 0 };
+	glob_t lists = {};
 
 	snprintf(text, sizeof(text), "/proc/%d/task/*/children", parent);
-	glob(text, GLOB_NOSORT, NULL, &lists);
+	glob(text, GLOB_NOSORT, nullptr, &lists);
 	for (size_t i = 0; i < lists.gl_pathc; i++) {
 		FILE *file = fopen(lists.gl_pathv[i], "re");
 
 		while (file && fscanf(file, "%20s", text) == 1)
-			buf_add(queue, &(struct child){ (pid_t)strtol(text, NULL, 10), parent }, sizeof(struct child));
+			buf_add(queue, &(struct child){ (pid_t)strtol(text, nullptr, 10), parent }, sizeof(struct child));
 		if (file)
 			fclose(file);
 	}
@@ -66,10 +66,10 @@ static void add_children(struct buf *queue, pid_t parent)
 static struct buf list_descendants(void)
 {
 	char self[TEXT_BYTES] = "";
-	struct buf queue = { 0 };
+	struct buf queue = {};
 
 	/* The /proc of another pid namespace has the same numbers for other processes. */
-	if (readlink("/proc/self", self, sizeof(self) - 1) > 0 && strtol(self, NULL, 10) == getpid())
+	if (readlink("/proc/self", self, sizeof(self) - 1) > 0 && strtol(self, nullptr, 10) == getpid())
 		add_children(&queue, getpid());
 	for (size_t at = 0; at < queue.len; at += sizeof(struct child)) {
 		struct child *c = (void *)(queue.at + at);
@@ -85,7 +85,7 @@ static bool is_thread_running(const char *path)
 {
 	enum { FLAGS_FIELD = 9, PENDING_FIELD = 31 };           /* in proc(5), where the name is field 2 */
 	enum { FLAG_EXITING = 0x4, FLAG_SIGNALED = 0x400 };     /* the kernel's PF_EXITING and PF_SIGNALED */
-	unsigned long long field[PENDING_FIELD + 1] = { 0 };
+	unsigned long long field[PENDING_FIELD + 1] = {};
 	char text[STAT_BYTES] = "";
 	FILE *file = fopen(path, "re");
 	const char *at;
@@ -97,7 +97,7 @@ static bool is_thread_running(const char *path)
 	for (int i = 3; at && i <= PENDING_FIELD; i++) {
 		at = strchr(at + 1, ' ');
 		if (at)
-			field[i] = strtoull(at, NULL, 10);
+			field[i] = strtoull(at, nullptr, 10);
 	}
 	/* The kernel turns a fatal signal into a pending SIGKILL for each thread. */
 	return at && !(field[FLAGS_FIELD] & (FLAG_EXITING | FLAG_SIGNALED)) && !(field[PENDING_FIELD] & 1U << (SIGKILL - 1));
@@ -107,11 +107,11 @@ static bool is_thread_running(const char *path)
 static bool is_running(pid_t pid)
 {
 	char pattern[TEXT_BYTES];
-	glob_t threads = { 0 };
+	glob_t threads = {};
 	bool found = false;
 
 	snprintf(pattern, sizeof(pattern), "/proc/%d/task/*/stat", pid);
-	glob(pattern, GLOB_NOSORT, NULL, &threads);
+	glob(pattern, GLOB_NOSORT, nullptr, &threads);
 	for (size_t i = 0; i < threads.gl_pathc && !found; i++)
 		found = is_thread_running(threads.gl_pathv[i]);
 	globfree(&threads);
@@ -161,7 +161,7 @@ void guard_kill_descendants(void)
 	for (uint64_t pause_ns = MS_NS / 10; !pid; pause_ns = earlier(pause_ns + pause_ns / 16, SECOND_NS)) {
 		signal_descendants(SIGKILL, 0, false);
 		link_sleep_until(monotonic_ns() + pause_ns);
-		while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
+		while ((pid = waitpid(-1, nullptr, WNOHANG)) > 0)
 			;
 	}
 }
@@ -271,7 +271,7 @@ static void supervise(struct guard *g, int signals, int timer)
 
 	for (uint64_t due_ns; (due_ns = enforce(g)); relay_signals(g, signals)) {
 		struct itimerspec due = { .it_value = link_timespec(due_ns == NEVER ? 0 : due_ns) };
-		bool failed = signals < 0 || timerfd_settime(timer, TFD_TIMER_ABSTIME, &due, NULL) ||
+		bool failed = signals < 0 || timerfd_settime(timer, TFD_TIMER_ABSTIME, &due, nullptr) ||
 			      poll(input, 3, -1) < 0;
 
 		while ((got = recv(STDIN_FILENO, &order, sizeof(order), MSG_DONTWAIT)) > 0)
@@ -304,7 +304,7 @@ void guard_main(void *setup)
 		kill(g.group ? -g.group : g.command, SIGKILL);
 	if (g.interrupted)
 		guard_kill_descendants();
-	while (g.group && waitpid(-g.group, NULL, 0) > 0)
+	while (g.group && waitpid(-g.group, nullptr, 0) > 0)
 		;
 	report((struct guard_report){ GUARD_ENDED, g.status, g.cut, g.killed_leftovers });
 	/* kv first stops being a subreaper, so that it does not adopt the daemons that the command has left. */

@@ -21,7 +21,7 @@ enum lease_state {
 
 struct lease {
 	struct client *client;
-	const char *lock;               /* a key, the caller's; NULL: none */
+	const char *lock;               /* a key, the caller's; nullptr: none */
 	char name[LEASE_NAME_BYTES_MAX + 1];
 	uint64_t ttl_ns;
 	enum lease_state state;

@@ -16,7 +16,7 @@
 /* --- One request --- */
 
 /* Prints the error and exits. */
-__attribute__((noreturn))
+[[noreturn]]
 static void refuse(const struct command *c, uint64_t code, enum wire_reason reason, const char *text)
 {
 	warn("cannot %s '%s': %s%s", c->name, c->about, text, reason == REASON_UNKNOWN_TYPE ? ": upgrade all nodes first" : "");
@@ -154,7 +154,7 @@ static bool release_after_command(struct holding *h)
 }
 
 /* With --min-hold, most hosts are expected not to get the lock, and cron would mail the message. */
-__attribute__((noreturn))
+[[noreturn]]
 static void exit_held(const struct command *c, const char *holder)
 {
 	if (c->min_hold_ns && !isatty(STDERR_FILENO))
@@ -225,7 +225,7 @@ static void begin(struct holding *h)
 		release(h);             /* the old lease, so that the next holder need not wait */
 	else
 		min_hold_end(&h->min_hold, h->c, h->started);
-	h->min_hold = (struct min_hold){ 0 };
+	h->min_hold = (struct min_hold){};
 	h->started = false;
 	if (l->lock)
 		lease_make_name(l->name);
@@ -383,7 +383,7 @@ static bool run(struct holding *h, char **argv, int *status)
 	return false;
 }
 
-__attribute__((noreturn))
+[[noreturn]]
 static void hold(struct command *c, const char *lock, bool elect)
 {
 	struct holding h = { .c = c, .elect = elect, .lease = { .lock = lock, .ttl_ns = c->ttl_ns } };
@@ -419,7 +419,7 @@ void command_lease(struct command *c)
 	if (c->operands > 1 && c->index)
 		die_usage("lease takes --index or a command, not both: a command gets the id in FAULTLINE_LEASE_ID");
 	if (c->operands > 1)
-		hold(c, NULL, false);
-	lease_put_begin(&r, c->about, NULL, c->ttl_ns);
+		hold(c, nullptr, false);
+	lease_put_begin(&r, c->about, nullptr, c->ttl_ns);
 	ask(c, &r);
 }

@@ -60,11 +60,11 @@ void run_catch_signals(void)
 	struct sigaction action = { .sa_sigaction = on_signal, .sa_flags = SA_RESTART | SA_SIGINFO }, old;
 
 	sigemptyset(&action.sa_mask);
-	sigaction(SIGCHLD, &action, NULL);
-	sigaction(SIGCONT, &action, NULL);
+	sigaction(SIGCHLD, &action, nullptr);
+	sigaction(SIGCONT, &action, nullptr);
 	for (size_t i = 0; i < SENT_BY_PEOPLE; i++)
-		if (!sigaction(sent_by_people[i], NULL, &old) && old.sa_handler == SIG_DFL)
-			sigaction(sent_by_people[i], &action, NULL);
+		if (!sigaction(sent_by_people[i], nullptr, &old) && old.sa_handler == SIG_DFL)
+			sigaction(sent_by_people[i], &action, nullptr);
 }
 
 void run_leave_signals(void)
@@ -72,7 +72,7 @@ void run_leave_signals(void)
 	struct sigaction old;
 
 	for (size_t i = 0; i < SENT_BY_PEOPLE; i++)
-		if (!sigaction(sent_by_people[i], NULL, &old) && old.sa_sigaction == on_signal)
+		if (!sigaction(sent_by_people[i], nullptr, &old) && old.sa_sigaction == on_signal)
 			signal(sent_by_people[i], SIG_DFL);
 }
 
@@ -99,9 +99,9 @@ void run_wait(int fd, uint64_t until_ns)
 	struct pollfd fds[2] = { { .fd = fd, .events = POLLIN }, { .fd = to_guard, .events = POLLIN } };
 
 	if (!news)
-		ppoll(fds, 2, until_ns == UINT64_MAX ? NULL : &left, &old);
+		ppoll(fds, 2, until_ns == UINT64_MAX ? nullptr : &left, &old);
 	news = 0;
-	sigprocmask(SIG_SETMASK, &old, NULL);
+	sigprocmask(SIG_SETMASK, &old, nullptr);
 }
 
 /* --- The terminal --- */
@@ -117,7 +117,7 @@ static void put_in_front(const struct run *r, pid_t group)
 	sigset_t old = block_signals();
 
 	tcsetpgrp(r->terminal, group);
-	sigprocmask(SIG_SETMASK, &old, NULL);
+	sigprocmask(SIG_SETMASK, &old, nullptr);
 }
 
 static bool is_pipe(int fd)
@@ -159,7 +159,7 @@ struct start { char *const *argv; const char *program; int terminal; sigset_t ma
 static void become(void *with)
 {
 	const struct start *s = with;
-	const char *fault = script_fault_of_argv(s->argv, NULL);
+	const char *fault = script_fault_of_argv(s->argv, nullptr);
 	int error;
 
 	/* The exec may succeed and leave the failure to a shell or an interpreter, which would not name the cause. */
@@ -168,11 +168,11 @@ static void become(void *with)
 	if (s->terminal >= 0)
 		tcsetpgrp(s->terminal, getpid());
 	run_leave_signals();
-	sigprocmask(SIG_SETMASK, &s->mask, NULL);
+	sigprocmask(SIG_SETMASK, &s->mask, nullptr);
 	spawn_exec(s->program, s->argv, environ);
 	error = errno;
 	if (!fault)
-		warn("cannot run '%s': %s", s->program, script_strerror(s->program, NULL, error));
+		warn("cannot run '%s': %s", s->program, script_strerror(s->program, nullptr, error));
 	_exit(error == ENOENT ? NOT_FOUND : NOT_RUN);
 }
 
@@ -215,7 +215,7 @@ static void start_guard(struct run *r, const struct spawn *command, struct run_l
 	leased = command->own_group;
 	if (last)
 		tell_guard((struct guard_order){ .signal = last });     /* it arrived after the caller's last check */
-	sigprocmask(SIG_SETMASK, &start.mask, NULL);
+	sigprocmask(SIG_SETMASK, &start.mask, nullptr);
 }
 
 void run_start(struct run *r, char **argv, struct run_limit limit)

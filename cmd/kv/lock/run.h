@@ -57,7 +57,7 @@ void run_dismiss(struct run *, bool spare);
 int run_shell(const char *line, int in);
 
 /* Exits as the command did: with its status, with 128 + N, or by the same signal if that is TERM, INT or HUP. */
-__attribute__((noreturn))
+[[noreturn]]
 void run_exit_alike(int status);
 
 #endif

@@ -14,8 +14,8 @@
 enum { JUDGE_JOBS_MAX = 256 };
 
 struct judge_options {
-	const char *model;              /* what each key is: a name, or a command; NULL: a register */
-	const char *initial;            /* what an object is at the beginning, as JSON; NULL: empty, or 0 */
+	const char *model;              /* what each key is: a name, or a command; nullptr: a register */
+	const char *initial;            /* what an object is at the beginning, as JSON; nullptr: empty, or 0 */
 	enum judge_level level;
 	uint64_t deadline_ns;           /* of the monotonic clock; 0: none */
 	size_t memory_max;              /* of the history and all that judges it; 0: no limit */
@@ -24,7 +24,7 @@ struct judge_options {
 	bool want_order;
 	bool one_key;
 	uint32_t key;                   /* that one */
-	void (*progress)(uint32_t done, uint32_t keys);         /* now and then; NULL: nobody wants to know */
+	void (*progress)(uint32_t done, uint32_t keys);         /* now and then; nullptr: nobody wants to know */
 };
 
 /* The history has ended. */

@@ -34,13 +34,13 @@ static enum judge_lack keep_order(const struct key_check *t, const uint32_t *op,
 	return lack;
 }
 
-/* Keeps the contradiction as sorted, unique calls.  `call`, if given, maps `at` to calls.  `but` may be NULL. */
+/* Keeps the contradiction as sorted, unique calls.  `call`, if given, maps `at` to calls.  `but` may be nullptr. */
 static enum judge_lack keep_calls(const struct key_check *t, const uint32_t *at, const uint32_t *call, uint32_t count,
 				  bool least, const struct clause *but)
 {
 	struct judge_contradiction *w = t->wrong;
 	uint32_t kept = 0, bytes;
-	struct buf why = { 0 };
+	struct buf why = {};
 
 	w->key = t->check->turn[t->turn];
 	w->least = least;
@@ -102,8 +102,8 @@ static void put_instead(const struct key_check *t, const struct distinct_result 
 static enum judge_lack keep_instead(struct key_check *t, const struct distinct_result *r)
 {
 	struct object_options o = { .memory_max = t->bytes };
-	struct object *object = t->c.ops <= SMALL ? object_new(t->c.op, t->c.ops, &t->c.object, &o) : NULL;
-	struct buf text = { 0 };
+	struct object *object = t->c.ops <= SMALL ? object_new(t->c.op, t->c.ops, &t->c.object, &o) : nullptr;
+	struct buf text = {};
 	struct clause but = { .call = t->c.call[r->at[0]] };
 	enum judge_lack lack;
 
@@ -137,7 +137,7 @@ static bool try_values(struct key_check *t, enum judge_lack *lack)
 		struct clause but = { ANY_CALL, wrong.but, wrong.anomaly };
 
 		judge_count(t->check, t->c.ops, 0, t->c.memory.used, true);
-		*lack = keep_calls(t, wrong.member, NULL, wrong.members, true, &but);
+		*lack = keep_calls(t, wrong.member, nullptr, wrong.members, true, &but);
 		return true;
 	}
 	verdict = model_distinct(&t->c, &o, &r);
@@ -147,7 +147,7 @@ static bool try_values(struct key_check *t, enum judge_lack *lack)
 	if (verdict == DISTINCT_NO && r.instead)
 		*lack = keep_instead(t, &r);
 	else if (verdict == DISTINCT_NO)
-		*lack = keep_calls(t, r.at, t->c.call, r.count, true, NULL);
+		*lack = keep_calls(t, r.at, t->c.call, r.count, true, nullptr);
 	if (verdict != DISTINCT_NOT)
 		judge_count(t->check, t->c.ops, 0, t->c.memory.used + r.bytes_max, true);
 	distinct_release(&r);
@@ -210,7 +210,7 @@ static bool contradict_since(struct key_check *t, struct object *whole, enum jud
 		object = object_new(s.op, s.count, &model, &o);
 		found = object && object_run(object, SINCE_STEPS) == OBJECT_NO;
 		if (found)
-			*lack = contradict(t, object, s.call, NULL);
+			*lack = contradict(t, object, s.call, nullptr);
 		object_free(object);
 	}
 	free(s.op);
@@ -242,7 +242,7 @@ static enum judge_lack search(struct key_check *t)
 		lack = keep_order(t, order, count);
 	}
 	if (verdict == OBJECT_NO && !(t->c.begins_anew && contradict_since(t, object, &lack)))
-		lack = contradict(t, object, t->c.call, NULL);
+		lack = contradict(t, object, t->c.call, nullptr);
 	f = object_figures(object);
 	judge_count(t->check, f.steps, f.configurations_max, f.bytes_max, false);
 	object_free(object);

@@ -16,7 +16,7 @@ struct sum { uint64_t place; int64_t more, less; };
 
 static int64_t amount_of(const struct history *h, uint32_t value)
 {
-	return strtoll(history_value(h, value), NULL, 10);
+	return strtoll(history_value(h, value), nullptr, 10);
 }
 
 static void add_up(struct sum *s, uint32_t count)
@@ -41,13 +41,13 @@ static struct sum sum_before(const struct sum *s, uint32_t count, uint64_t place
 		else
 			high = middle;
 	}
-	return low ? s[low - 1] : (struct sum){ 0 };
+	return low ? s[low - 1] : (struct sum){};
 }
 
 static bool find_counter(const struct history *h, const struct model_case *m, struct memory *scratch,
 			 struct plain_wrong *w)
 {
-	int64_t begin = m->initial ? strtoll(m->initial, NULL, 10) : 0;
+	int64_t begin = m->initial ? strtoll(m->initial, nullptr, 10) : 0;
 	struct sum *called, *returned;  /* what may have been added by each place, and what surely was */
 	uint32_t adds = 0, ends = 0;
 
@@ -97,7 +97,7 @@ static int64_t total(const char *balances)
 
 	if (wire_walk_object(&walk, wire_text_of(balances)))
 		while (wire_walk_member(&walk, &name, &value))
-			sum += strtoll(value.json.p, NULL, 10);
+			sum += strtoll(value.json.p, nullptr, 10);
 	return sum;
 }
 
@@ -232,7 +232,7 @@ static bool find_lock(const struct history *h, const struct model_case *m, struc
 
 bool objects_plain(const struct model_case *m, struct plain_wrong *w)
 {
-	struct memory scratch = { 0 };
+	struct memory scratch = {};
 	bool found;
 
 	*w = (struct plain_wrong){ .members = 0 };

@@ -113,9 +113,9 @@ static struct stream_message *find_message(const struct stream_case *s, struct w
 {
 	const struct published wanted = { .value = value };
 	const struct published *found = bsearch(&wanted, s->published, s->stream.messages, sizeof(wanted), by_value);
-	struct stream_message *m = found ? &s->stream.message[found->message] : NULL;
+	struct stream_message *m = found ? &s->stream.message[found->message] : nullptr;
 
-	return m && s->call[m->sent - 1].called < s->call[poll - 1].returned ? m : NULL;
+	return m && s->call[m->sent - 1].called < s->call[poll - 1].returned ? m : nullptr;
 }
 
 static bool add_event(struct stream_case *s, struct stream_move move, struct wire_text value)
@@ -216,7 +216,7 @@ static enum judge_lack keep_order(struct stream_case *s, uint32_t turn)
 static void keep_finding(const struct stream_case *s, uint32_t key, struct judge_contradiction *wrong)
 {
 	uint32_t member[STREAMS_MEMBERS_MAX], bytes;
-	struct buf why = { 0 };
+	struct buf why = {};
 
 	*wrong = (struct judge_contradiction){ .key = key, .member = member };
 	streams_explain(&why, s->history, &s->finding, wrong);

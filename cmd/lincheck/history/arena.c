@@ -15,9 +15,9 @@ void *arena_take(struct arena *a, struct memory *m, size_t bytes, size_t align)
 			next.bytes = BLOCK_BYTES_MAX;
 		if (next.bytes < bytes)
 			next.bytes = bytes;
-		next.block = memory_resize(m, NULL, next.bytes, 1);
+		next.block = memory_resize(m, nullptr, next.bytes, 1);
 		if (!next.block)
-			return NULL;
+			return nullptr;
 		*a = next;
 		at = 0;
 	}

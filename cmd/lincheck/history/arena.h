@@ -12,7 +12,7 @@ struct arena {
 	size_t used, bytes;             /* of that block */
 };
 
-/* Returns bytes that are not zeroed, or NULL if memory runs out.  `align` is 1 or 8. */
+/* Returns bytes that are not zeroed, or nullptr if memory runs out.  `align` is 1 or 8. */
 void *arena_take(struct arena *, struct memory *, size_t bytes, size_t align);
 
 #endif

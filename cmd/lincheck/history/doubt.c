@@ -37,12 +37,12 @@ static bool parse_time(const struct wire_value *value, double *time)
 		return true;
 	}
 	if (value->kind == WIRE_NUMBER) {
-		*time = strtod(value->json.p, NULL);    /* a comma or a brace follows the number */
+		*time = strtod(value->json.p, nullptr); /* a comma or a brace follows the number */
 		return true;
 	}
 	if (!wire_string(value, text, DATE_BYTES_MAX) || !date_parse(text, &date))
 		return false;
-	*time = (double)date.seconds + (date.digits ? strtod(date.fraction - 1, NULL) : 0);
+	*time = (double)date.seconds + (date.digits ? strtod(date.fraction - 1, nullptr) : 0);
 	return true;
 }
 

@@ -104,7 +104,7 @@ static enum step distinguish(struct reader *r, size_t at, enum type type)
 		uint32_t n = texts_number(&e->names, (struct wire_text){ e->json.at + at, e->json.len - at });
 
 		if (!n)
-			return wrong(r, NULL, r->p);
+			return wrong(r, nullptr, r->p);
 		if (n > e->types.len)
 			buf_putc(&e->types, (char)owner);
 		if (e->types.at[n - 1] == (char)owner)
@@ -351,7 +351,7 @@ static void put_decimal(struct buf *json, char *s)
 		if (*p != '.' && (*p != '0' || to != first))
 			*to++ = *p;
 	}
-	for (exponent += *p == 'M' ? 0 : (int)strtol(p + 1, NULL, 10); to != first && to[-1] == '0'; to--)
+	for (exponent += *p == 'M' ? 0 : (int)strtol(p + 1, nullptr, 10); to != first && to[-1] == '0'; to--)
 		exponent++;
 	buf_printf(json, to == first ? "\"0M\"" : "\"%.*se%lldM\"", (int)(to - s), s, exponent);
 }

@@ -18,7 +18,7 @@ struct edn {
 	struct buf types;               /* one byte per name: the type that uses the name */
 	struct buf scratch;
 	struct buf json;                /* the last form; empty if it was discarded */
-	const char *error;              /* after -1: one clause, a constant; NULL if memory ran out */
+	const char *error;              /* after -1: one clause, a constant; nullptr if memory ran out */
 	size_t error_at;                /* the byte, from 0 */
 };
 

@@ -58,11 +58,11 @@ const char *events_problem(const struct history *h, const struct history_call *c
 	if (polls && !events_parse_position(history_text(h, call->argument), &position))
 		return "the value of a poll must be its first position, a whole number up to 2^63 - 2";
 	if (call->outcome != HISTORY_OK)
-		return NULL;
+		return nullptr;
 	*line = call->returned;
 	if (polls && !is_poll_result(history_text(h, call->answer)))
 		return "the result of a poll must be a list of [position,value], or \"compacted\"";
 	if (!polls && !events_parse_position(history_text(h, call->answer), &position))
 		return "the result of a publish must be its position, a whole number up to 2^63 - 2";
-	return NULL;
+	return nullptr;
 }

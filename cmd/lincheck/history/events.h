@@ -17,7 +17,7 @@ bool events_parse_position(struct wire_text json, uint64_t *position);
 bool events_walk(struct wire_walk *, const struct history *, const struct history_call *poll);
 bool events_next(struct wire_walk *, struct event *);
 
-/* Returns NULL if the call is a well-formed operation of a stream.  Otherwise returns the error, and sets its line. */
+/* Returns nullptr if the call is a well-formed operation of a stream.  Otherwise returns the error, and sets its line. */
 const char *events_problem(const struct history *, const struct history_call *, uint64_t *line);
 
 #endif

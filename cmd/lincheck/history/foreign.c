@@ -52,7 +52,7 @@ static const char *find_type(const char *p, const char *end)
 		}
 		p++;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static bool is_process(const char *p, const char *end)
@@ -62,18 +62,18 @@ static bool is_process(const char *p, const char *end)
 	return (*p >= '0' && *p <= '9') || ((size_t)(end - p) >= strlen(nemesis) && !memcmp(p, nemesis, strlen(nemesis)));
 }
 
-/* Where the process stands in a line of a log; NULL: it has no operation. */
+/* Where the process stands in a line of a log; nullptr: it has no operation. */
 static const char *find_operation(const char *line, const char *end)
 {
-	const char *type = line == end ? NULL : find_type(line + 1, end), *p = type;
+	const char *type = line == end ? nullptr : find_type(line + 1, end), *p = type;
 
 	while (p && p != line && (unsigned char)p[-1] <= ' ')
 		p--;
 	if (!p || p == line)
-		return NULL;
+		return nullptr;
 	while (p != line && (unsigned char)p[-1] > ' ')
 		p--;
-	return is_process(p, end) ? p : NULL;
+	return is_process(p, end) ? p : nullptr;
 }
 
 static enum foreign_format format_of_lines(const char *p, const char *end, bool whole)
@@ -265,7 +265,7 @@ static enum foreign_found next_line(struct foreign *f, const char *text, size_t 
 		if (p && !read_log_line(f, p, end))
 			return FOREIGN_WRONG;
 		f->line++;
-		*used += (size_t)(end - line) + (newline != NULL);
+		*used += (size_t)(end - line) + (newline != nullptr);
 		if (p)
 			return found_at(f, f->line);
 	}

@@ -30,13 +30,13 @@ static const struct form {
 static const struct form *find_form(const struct wire_value *f)
 {
 	/* edn.c converts :w to "w (keyword)" if the string "w" came first. */
-	const char *suffix = f->kind == WIRE_STRING ? memmem(f->json.p, f->json.len, " (", 2) : NULL;
+	const char *suffix = f->kind == WIRE_STRING ? memmem(f->json.p, f->json.len, " (", 2) : nullptr;
 	struct wire_text name = { f->json.p + 1, suffix ? (size_t)(suffix - f->json.p) - 1 : 0 };
 
 	for (size_t i = 0; i < sizeof(forms) / sizeof(*forms); i++)
 		if (suffix ? wire_text_is(name, forms[i].name) : wire_is(f, forms[i].name))
 			return &forms[i];
-	return NULL;
+	return nullptr;
 }
 
 /* Only the first three forms count: they are Jepsen's, which calls a read-only transaction a read. */
@@ -52,7 +52,7 @@ static int read_micro(struct history *h, const struct wire_value *element, struc
 {
 	struct wire_value part[5] = { { .kind = WIRE_ABSENT } };
 	size_t n = value_elements(*element, part, 5);
-	const struct form *form = n < 2 ? NULL : find_form(&part[0]);
+	const struct form *form = n < 2 ? nullptr : find_form(&part[0]);
 
 	if (!form && n >= 2)
 		return history_refuse(h, "a txn allows only r, w, append, d, add, bind, is, missing, unchanged");

@@ -66,7 +66,7 @@ static int go_on(struct history *h)
 		rc = history_take(h, (struct wire_text){ .p = h->wait + at + sizeof(w), .len = w.len });
 	}
 	memory_free(&h->memory, h->wait);
-	h->wait = NULL;
+	h->wait = nullptr;
 	h->wait_len = h->wait_room = 0;
 	if (!rc)
 		h->line = line;

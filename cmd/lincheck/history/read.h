@@ -9,7 +9,7 @@ enum reading { READ_WELL, READ_BAD, READ_LATE, READ_NO_MEMORY };
 struct read_options {
 	uint64_t deadline_ns;           /* of the monotonic clock; 0: none */
 	size_t line_max;                /* the longest line that fits in memory, in bytes */
-	void (*progress)(uint64_t lines);       /* called periodically; may be NULL */
+	void (*progress)(uint64_t lines);       /* called periodically; may be nullptr */
 };
 
 /* `name` is the file's name, for messages. */

@@ -13,7 +13,7 @@
 enum { TRANSFER = 1, READ };
 #define KNOWN (UINT64_C(1) << 32)
 
-static const struct named_word words[] = { { "transfer", TRANSFER }, { "read", READ }, { 0 } };
+static const struct named_word words[] = { { "transfer", TRANSFER }, { "read", READ }, {} };
 
 /* An account is a field name in a read and may be a number in a transfer: 1 is "1". */
 static uint32_t account(struct named *n, struct wire_text json)
@@ -87,7 +87,7 @@ static int read_transfer(struct named *n, const struct history_call *call)
 	if (!wire_walk_object(&walk, history_text(n->c->history, call->argument)))
 		return named_refuse(n, call, "a transfer is not {\"from\":A,\"to\":B,\"amount\":N}");
 	while (wire_walk_member(&walk, &name, &value)) {
-		uint32_t *side = wire_text_is(name, "from") ? &t.value : wire_text_is(name, "to") ? &t.other : NULL;
+		uint32_t *side = wire_text_is(name, "from") ? &t.value : wire_text_is(name, "to") ? &t.other : nullptr;
 
 		if (side)
 			*side = account(n, value.json);

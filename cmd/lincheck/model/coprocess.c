@@ -67,7 +67,7 @@ struct coprocess *coprocess_begin(const char *command, char problem[COPROCESS_PR
 	if (why) {
 		snprintf(problem, COPROCESS_PROBLEM_BYTES, "cannot be started: %s", strerror(why));
 		free(t);
-		return NULL;
+		return nullptr;
 	}
 	pthread_setspecific(mine, t);
 	return t;

@@ -15,7 +15,7 @@ enum { COPROCESS_LINE_BYTES_MAX = 16 << 20, COPROCESS_PROBLEM_BYTES = 448 };
 struct coprocess;
 
 /*
- * Returns the thread's coprocess, and starts it if necessary.  On failure returns NULL and fills `problem`.  All calls
+ * Returns the thread's coprocess, and starts it if necessary.  On failure returns nullptr and fills `problem`.  All calls
  * must pass the same command.
  */
 struct coprocess *coprocess_begin(const char *command, char problem[COPROCESS_PROBLEM_BYTES]);

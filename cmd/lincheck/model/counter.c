@@ -3,12 +3,12 @@
 
 enum { ADD = 1, READ };
 
-static const struct named_word words[] = { { "add", ADD }, { "read", READ }, { 0 } };
+static const struct named_word words[] = { { "add", ADD }, { "read", READ }, {} };
 
 static int begin(struct named *n, struct wire_text initial)
 {
 	return initial.len && !named_amount(initial, &n->amount) ?
-	       named_refuse(n, NULL, "the initial value of a counter must be an integer") : 0;
+	       named_refuse(n, nullptr, "the initial value of a counter must be an integer") : 0;
 }
 
 static int read_call(struct named *n, const struct history_call *call, int kind)

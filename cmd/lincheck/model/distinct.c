@@ -61,7 +61,7 @@ enum distinct_verdict model_distinct(struct model_case *c, const struct distinct
 	uint32_t *op;
 	size_t room;
 
-	*r = (struct distinct_result){ 0 };
+	*r = (struct distinct_result){};
 	if (c->model == &model_program || !n->model->decide)
 		return DISTINCT_NOT;
 	room = (size_t)c->ops + n->initial_to - n->initial_from;

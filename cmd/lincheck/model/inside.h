@@ -27,7 +27,7 @@ struct named;
 struct named_model {
 	struct model model;
 	const struct named_word *words; /* up to one without f */
-	/* Notes what --initial says; 0, -1, -2.  NULL: `contents` parses it. */
+	/* Notes what --initial says; 0, -1, -2.  nullptr: `contents` parses it. */
 	int (*begin)(struct named *, struct wire_text initial);
 	/* Appends to named.list the contents that --initial or a read gives; 0, -1, -2.  The errors are for -1. */
 	int (*contents)(struct named *, struct wire_text json, uint32_t *from, uint32_t *to);
@@ -37,10 +37,10 @@ struct named_model {
 	int (*read)(struct named *, const struct history_call *, int kind);
 	/* Optional: runs after all calls were read; 0 or -2. */
 	int (*end)(struct named *);
-	/* Makes the initial state of the initial contents.  NULL: that state is named.amount. */
+	/* Makes the initial state of the initial contents.  nullptr: that state is named.amount. */
 	uint64_t (*initial)(struct named *, uint32_t from, uint32_t to);
 	uint32_t (*step)(void *self, uint64_t state, uint32_t what, uint64_t next[OBJECT_NEXT_MAX]);
-	/* NULL, or as cmd/lincheck/core/object wants them. */
+	/* nullptr, or as cmd/lincheck/core/object wants them. */
 	bool (*commute)(const void *self, uint32_t what, uint32_t other);
 	uint32_t (*missing)(const void *self, uint64_t state, uint32_t seen);
 	uint32_t width;
@@ -70,7 +70,7 @@ struct named {
 	struct pairs pairs;
 	unsigned height;                /* of the persistent arrays */
 	uint32_t *leaf;                 /* scratch: the elements of one persistent array */
-	uint32_t *focus, focused;       /* the only elements that are looked at; NULL: all */
+	uint32_t *focus, focused;       /* the only elements that are looked at; nullptr: all */
 	bool *in_focus;                 /* by element */
 	uint32_t *roots;                /* scratch of keep */
 	size_t roots_room;
@@ -79,8 +79,8 @@ struct named {
 int named_take(struct model_case *);
 #define NAMED(n) { .name = (n), .take = named_take }
 
-/* Records an error in the call's line, or in --initial if the call is NULL.  Returns -1. */
-__attribute__((format(printf, 3, 4)))
+/* Records an error in the call's line, or in --initial if the call is nullptr.  Returns -1. */
+[[gnu::format(printf, 3, 4)]]
 int named_refuse(struct named *, const struct history_call *, const char *fmt, ...);
 
 /* The number of an element from 1; 0: memory. */

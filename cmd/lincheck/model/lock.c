@@ -14,7 +14,7 @@
 enum { ACQUIRE = 1, RELEASE, NOBODY, EXPIRE };
 enum { ANY_TOKEN, TOKEN, NO_TOKEN };            /* action.other of an acquire */
 
-static const struct named_word words[] = { { "acquire", ACQUIRE }, { "release", RELEASE }, { "expire", EXPIRE }, { 0 } };
+static const struct named_word words[] = { { "acquire", ACQUIRE }, { "release", RELEASE }, { "expire", EXPIRE }, {} };
 
 static bool may_expire(const struct named *n, const struct history_call *call, struct action *t)
 {
@@ -29,7 +29,7 @@ static int begin(struct named *n, struct wire_text initial)
 	struct action t;
 
 	if (initial.len)
-		return named_refuse(n, NULL, "a lock has no initial value: it starts free");
+		return named_refuse(n, nullptr, "a lock has no initial value: it starts free");
 	for (uint32_t i = 0; i < n->c->calls_count; i++) {
 		uint32_t known = n->actions, what;
 
@@ -62,7 +62,7 @@ static int read_expire(struct named *n, const struct history_call *call)
 static void add_expire(struct named *n, const struct history_call *acquire, int64_t token)
 {
 	uint32_t what = named_find_action(n, &(struct action){ .kind = EXPIRE, .amount = token });
-	const struct history_call *call = what == OBJECT_IDLE ? NULL : &n->c->calls[n->action[what].from];
+	const struct history_call *call = what == OBJECT_IDLE ? nullptr : &n->c->calls[n->action[what].from];
 
 	if (!call || n->action[what].to || call->called < acquire->called)
 		return;
@@ -96,7 +96,7 @@ static uint32_t step(void *self, uint64_t state, uint32_t what, uint64_t next[OB
 {
 	const struct named *n = self;
 	const struct action *t = &n->action[what];
-	const struct action *holder = (uint32_t)state ? &n->action[(uint32_t)state - 1] : NULL;
+	const struct action *holder = (uint32_t)state ? &n->action[(uint32_t)state - 1] : nullptr;
 	uint64_t last = state >> 32, shown = (what + UINT64_C(1)) << 32;
 	bool is_new = !last || n->action[last - 1].amount < t->amount;
 

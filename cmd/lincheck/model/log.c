@@ -10,7 +10,7 @@
 
 enum { APPEND = 1, READ, PLACED };      /* PLACED: an append that got a place */
 
-static const struct named_word words[] = { { "append", APPEND }, { "read", READ }, { 0 } };
+static const struct named_word words[] = { { "append", APPEND }, { "read", READ }, {} };
 
 /* [PLACE,V], where V is what was appended. */
 static bool has_place(struct named *n, const struct history_call *call, uint32_t element, int64_t *place)

@@ -33,13 +33,13 @@ const struct model *model_find(const char *name)
 
 const char *model_of_function(const char *f)
 {
-	const char *found = NULL;
+	const char *found = nullptr;
 
 	for (int i = 0; i < MODELS; i++)
 		for (const struct named_word *w = named_models[i]->words; w->f; w++)
 			if (!strcmp(w->f, f)) {
 				if (found)
-					return NULL;
+					return nullptr;
 				found = named_models[i]->model.name;
 			}
 	return found;

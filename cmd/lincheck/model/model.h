@@ -19,7 +19,7 @@
 struct model_case {
 	const struct model *model;
 	const char *name;               /* as the user gave it: the command of a program */
-	const char *initial;            /* JSON, or NULL */
+	const char *initial;            /* JSON, or nullptr */
 	uint64_t deadline_ns;           /* of the monotonic clock, for a program that does not answer; 0: none */
 	const struct history *history;
 	const struct history_call *calls;       /* of the key */
@@ -51,7 +51,7 @@ struct model {
 const struct model *model_find(const char *name);
 extern const struct model model_program;
 
-/* The model that has an operation of that name, and is the only one; NULL: none or several. */
+/* The model that has an operation of that name, and is the only one; nullptr: none or several. */
 const char *model_of_function(const char *f);
 
 /* The parameters of a case: see struct model_case. */
@@ -64,7 +64,7 @@ struct model_question {
 };
 
 /* Fills the whole case and returns as `take` does.  Call model_release after a failure too. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int model_take(struct model_case *, const struct model_question *);
 void model_release(struct model_case *);
 

@@ -22,7 +22,7 @@ int named_refuse(struct named *n, const struct history_call *call, const char *f
 
 uint32_t named_element(struct named *n, struct wire_text json)
 {
-	struct buf scratch = { 0 };
+	struct buf scratch = {};
 	uint32_t number = texts_number(&n->elements, canon(json, &scratch));
 
 	buf_release(&scratch);
@@ -244,7 +244,7 @@ static bool focus(void *self, const uint32_t *parts, uint32_t count)
 	while (n->focused)
 		n->in_focus[n->focus[--n->focused]] = false;
 	memory_free(&n->c->memory, n->focus);
-	n->focus = NULL;
+	n->focus = nullptr;
 	if (parts) {
 		if (!MEMORY_NEW(&n->c->memory, n->focus, count))
 			return false;
@@ -265,14 +265,14 @@ static const struct named_word *word_of(const struct named *n, const struct hist
 
 	while (w->f && !history_call_is(n->c->history, call, w->f))
 		w++;
-	return w->f ? w : NULL;
+	return w->f ? w : nullptr;
 }
 
 static int begin_with_contents(struct named *n, struct wire_text initial)
 {
 	int rc = initial.len ? n->model->contents(n, initial, &n->initial_from, &n->initial_to) : 0;
 
-	return rc == -1 ? named_refuse(n, NULL, "%s", n->model->bad_initial) : rc;
+	return rc == -1 ? named_refuse(n, nullptr, "%s", n->model->bad_initial) : rc;
 }
 
 static int read_calls(struct named *n)
@@ -304,7 +304,7 @@ static int finish(struct named *n)
 		return -2;
 	*o = (struct object_model){ .self = n, .initial = (uint64_t)n->amount, .step = n->model->step, .bytes = bytes,
 				    .commute = n->model->commute, .missing = n->model->missing, .width = n->model->width,
-				    .keep = n->model->of_pairs ? keep : NULL, .focus = n->model->of_elements ? focus : NULL };
+				    .keep = n->model->of_pairs ? keep : nullptr, .focus = n->model->of_elements ? focus : nullptr };
 	if (n->model->initial)
 		o->initial = n->model->initial(n, n->initial_from, n->initial_to);
 	return n->model->of_pairs && (uint32_t)o->initial == PAIRS_FULL ? -2 : 0;

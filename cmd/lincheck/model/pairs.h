@@ -28,7 +28,7 @@ struct pairs {
 uint32_t pair_of(struct pairs *, uint32_t a, uint32_t b);
 static inline struct pair pair_at(const struct pairs *p, uint32_t number)
 {
-	return number ? p->pair[number - PAIR] : (struct pair){ 0 };
+	return number ? p->pair[number - PAIR] : (struct pair){};
 }
 
 /* Frees the pairs that the roots do not reach.  Does nothing if there is no memory for the marking. */

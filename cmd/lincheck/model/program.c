@@ -58,7 +58,7 @@ struct program {
 
 /* --- Errors --- */
 
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 static int refuse(struct model_case *c, const char *fmt, ...)
 {
 	size_t len = strlen(c->name);

@@ -21,14 +21,14 @@ static bool search_path(const char *name, struct buf *file)
 		buf_putc(file, '\0');
 		if (!access(file->at, X_OK) && !stat(file->at, &st) && !S_ISDIR(st.st_mode))
 			return true;
-		path = path[len] ? path + len + 1 : NULL;
+		path = path[len] ? path + len + 1 : nullptr;
 	}
 	return false;
 }
 
 bool program_is_there(const char *command)
 {
-	struct buf file = { 0 };
+	struct buf file = {};
 	bool found;
 
 	if (!command[strspn(command, " \t\n")])
@@ -59,7 +59,7 @@ static bool is_imagemagick(const char *path)
 
 bool program_overrides(const char *name)
 {
-	struct buf file = { 0 };
+	struct buf file = {};
 	bool overrides = search_path(name, &file) && !is_imagemagick(file.at);
 
 	buf_release(&file);

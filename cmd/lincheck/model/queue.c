@@ -9,7 +9,7 @@
 enum { DRAIN = SEQUENCE_KINDS };
 
 static const struct named_word words[] = {
-	{ "enqueue", SEQUENCE_PUT }, { "dequeue", SEQUENCE_TAKE }, { "drain", DRAIN }, { 0 },
+	{ "enqueue", SEQUENCE_PUT }, { "dequeue", SEQUENCE_TAKE }, { "drain", DRAIN }, {},
 };
 
 static int read_drain(struct named *n, const struct history_call *call)

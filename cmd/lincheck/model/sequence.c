@@ -91,7 +91,7 @@ int sequence_end(struct named *n, bool last_first)
 		with = e[t->value].next;
 		if (with)
 			e[t->value].next = next[with - 1];
-		guess(op, &e[t->value], with ? &n->c->op[with - 1] : NULL, last_first);
+		guess(op, &e[t->value], with ? &n->c->op[with - 1] : nullptr, last_first);
 	}
 	memory_free(m, e);
 	memory_free(m, next);

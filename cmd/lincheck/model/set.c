@@ -11,7 +11,7 @@
 enum { ADD = 1, REMOVE, ABSENT, READ };
 enum { BITS = 31 };
 
-static const struct named_word words[] = { { "add", ADD }, { "remove", REMOVE }, { "read", READ }, { 0 } };
+static const struct named_word words[] = { { "add", ADD }, { "remove", REMOVE }, { "read", READ }, {} };
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
 {

@@ -5,7 +5,7 @@
  */
 #include "cmd/lincheck/model/inside.h"
 
-static const struct named_word words[] = { { "push", SEQUENCE_PUT }, { "pop", SEQUENCE_TAKE }, { 0 } };
+static const struct named_word words[] = { { "push", SEQUENCE_PUT }, { "pop", SEQUENCE_TAKE }, {} };
 
 static int end(struct named *n)
 {

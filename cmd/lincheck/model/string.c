@@ -13,7 +13,7 @@
 enum { PUT = 1, APPEND, GET };
 #define UNSEEN ((uint64_t)UINT32_MAX << 32)
 
-static const struct named_word words[] = { { "put", PUT }, { "append", APPEND }, { "get", GET }, { 0 } };
+static const struct named_word words[] = { { "put", PUT }, { "append", APPEND }, { "get", GET }, {} };
 
 /* Returns the text between the quotes.  Null is the empty string. */
 static struct wire_text contents(const struct named *n, uint32_t value)
@@ -69,7 +69,7 @@ static uint64_t extend(const struct named *n, uint64_t state, struct wire_text p
 
 static int begin(struct named *n, struct wire_text initial)
 {
-	return initial.len && *initial.p != '"' ? named_refuse(n, NULL, "the initial value of a string must be a string") : 0;
+	return initial.len && *initial.p != '"' ? named_refuse(n, nullptr, "the initial value of a string must be a string") : 0;
 }
 
 static int read_call(struct named *n, const struct history_call *call, int kind)
@@ -90,7 +90,7 @@ static int read_call(struct named *n, const struct history_call *call, int kind)
 
 static int end(struct named *n)
 {
-	struct buf scratch = { 0 };
+	struct buf scratch = {};
 	/* The results are in canonical form, and states compare their bytes. */
 	const struct wire_text initial = canon(wire_text_of(n->c->initial ? n->c->initial : "\"\""), &scratch);
 

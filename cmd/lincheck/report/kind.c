@@ -57,7 +57,7 @@ void kind_put_name(struct buf *out, const struct history *h, const struct judge_
 /* False for a member whose effect the others prove, so that the contradiction need not wait for its completion. */
 static bool must_complete(const struct history *h, const struct judge_contradiction *c, uint32_t member)
 {
-	const struct serial_txn *t = history_has_transactions(h) ? history_transaction(h, member) : NULL;
+	const struct serial_txn *t = history_has_transactions(h) ? history_transaction(h, member) : nullptr;
 
 	for (uint32_t i = 0; t && i < t->count; i++)
 		if (!serial_is_write(&t->micro[i]))
@@ -91,7 +91,7 @@ static void put_lost_count(struct buf *out, const struct lost_writes *lost)
 static void explain_key(struct buf *out, const struct history *h, struct judge_contradiction *c,
 			const struct lost_writes *lost)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	c->context = UINT32_MAX;
 	put_lost_count(&text, lost);
@@ -109,7 +109,7 @@ static void explain_key(struct buf *out, const struct history *h, struct judge_c
 void kind_explain(const struct history *h, struct judge_contradiction *c, const struct lost_writes *lost)
 {
 	struct history_failure f;
-	struct buf out = { 0 };
+	struct buf out = {};
 
 	if (!c->members) {
 		buf_puts(&out, "no valid order exists; time or memory ran out before the cause was found");

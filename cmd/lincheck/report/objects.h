@@ -12,11 +12,11 @@ void objects_operation(struct operation *, const struct history *, uint32_t key,
 /* Writes {"lines":[1,2],"process":1,"f":"enqueue","key":"x","value":3,"answer":null,"outcome":"ok"}. */
 void objects_put_json(FILE *, const struct history *, uint32_t key, uint32_t call);
 
-/* The end of an explanation, and the anomaly that it proves, or NULL.  It applies if `call` is the culprit. */
+/* The end of an explanation, and the anomaly that it proves, or nullptr.  It applies if `call` is the culprit. */
 struct clause { uint32_t call; const char *text, *anomaly; };
 #define ANY_CALL UINT32_MAX
 
-/* Appends the explanation of a contradiction, and sets its anomaly and culprit.  The clause may be NULL. */
+/* Appends the explanation of a contradiction, and sets its anomaly and culprit.  The clause may be nullptr. */
 void objects_reason(struct buf *, const struct model_case *, struct judge_contradiction *, const struct clause *);
 
 /* For the diagram: a call's colour is the number of the value that it put, took or holds, or 0. */

@@ -11,29 +11,29 @@ static const struct phrase {
 	enum { ASKED, ANSWERED, NEITHER } what;
 	const char *nothing;            /* for a null result, or a failure with code 20 */
 } phrases[] = {
-	{ "add", "added ", ASKED, NULL },
+	{ "add", "added ", ASKED, nullptr },
 	{ "remove", "removed ", ASKED, "tried to remove the absent element " },
 	{ "read", "read ", ANSWERED, "read null" },
-	{ "enqueue", "enqueued ", ASKED, NULL },
+	{ "enqueue", "enqueued ", ASKED, nullptr },
 	{ "dequeue", "dequeued ", ANSWERED, "found the queue empty" },
 	{ "drain", "drained ", ANSWERED, "found the queue empty" },
-	{ "push", "pushed ", ASKED, NULL },
+	{ "push", "pushed ", ASKED, nullptr },
 	{ "pop", "popped ", ANSWERED, "found the stack empty" },
-	{ "acquire", "acquired the lock", NEITHER, NULL },
+	{ "acquire", "acquired the lock", NEITHER, nullptr },
 	{ "release", "released the lock", NEITHER, "found the lock free" },
-	{ "expire", "saw the lease expire for token ", ASKED, NULL },
-	{ "append", "appended ", ASKED, NULL },
-	{ "put", "put ", ASKED, NULL },
+	{ "expire", "saw the lease expire for token ", ASKED, nullptr },
+	{ "append", "appended ", ASKED, nullptr },
+	{ "put", "put ", ASKED, nullptr },
 	{ "get", "got ", ANSWERED, "got null" },
 };
 
-/* Returns NULL if only a model program knows the f. */
+/* Returns nullptr if only a model program knows the f. */
 static const struct phrase *phrase_of(const struct history *h, const struct history_call *c)
 {
 	for (size_t i = 0; i < sizeof(phrases) / sizeof(*phrases) && !history_is_nameless(h); i++)
 		if (history_call_is(h, c, phrases[i].f))
 			return &phrases[i];
-	return NULL;
+	return nullptr;
 }
 
 static const struct history_call *call_of(const struct history *h, uint32_t key, uint32_t call)
@@ -46,7 +46,7 @@ static const struct history_call *call_of(const struct history *h, uint32_t key,
 /* {"from":A,"to":B,"amount":N} */
 static bool put_transfer(struct buf *b, struct wire_text argument)
 {
-	static const char *const names[] = { "amount", "from", "to", NULL };
+	static const char *const names[] = { "amount", "from", "to", nullptr };
 	struct wire_value part[3];
 
 	wire_fields(names, argument, part);
@@ -83,7 +83,7 @@ static void put_words(struct buf *b, const struct history *h, const struct histo
 	    put_transfer(b, history_text(h, c->argument)))
 		return;
 	if (!t || (nothing && !t->nothing)) {
-		put_plain(b, f, argument, c->outcome == HISTORY_OK ? answer : NULL);
+		put_plain(b, f, argument, c->outcome == HISTORY_OK ? answer : nullptr);
 		return;
 	}
 	if (c->outcome == HISTORY_UNKNOWN && t->what == ANSWERED) {

@@ -18,8 +18,8 @@
 static const struct verbs { const char *model, *put, *take, *was_put, *duplicate, *out_of_order; } verbs[] = {
 	{ "queue", "enqueue", "dequeue", "enqueued", "duplicate dequeue", "out-of-order dequeue" },
 	{ "stack", "push", "pop", "pushed", "duplicate pop", "out-of-order pop" },
-	{ "set", "add", "remove", "added", "duplicate element", NULL },
-	{ "log", "append", "", "appended", "duplicate element", NULL },
+	{ "set", "add", "remove", "added", "duplicate element", nullptr },
+	{ "log", "append", "", "appended", "duplicate element", nullptr },
 };
 
 struct explanation {
@@ -81,7 +81,7 @@ static void put_call(const struct explanation *e, const char *before, const char
 	buf_puts(e->out, after);
 }
 
-/* Records the anomaly, which may be NULL, and returns true: the explanation is complete. */
+/* Records the anomaly, which may be nullptr, and returns true: the explanation is complete. */
 static bool named(const struct explanation *e, const char *anomaly)
 {
 	e->c->anomaly = anomaly;
@@ -179,7 +179,7 @@ static struct bag bag_of(struct wire_text list, size_t more)
 /* Finds an element that `a` has more often than `b`, and frees both.  Its length is 0 if there is none. */
 static struct wire_text bag_surplus(struct bag a, struct bag b)
 {
-	struct wire_text found = { 0 };
+	struct wire_text found = {};
 
 	qsort(a.at, a.count, sizeof(*a.at), texts_compare);
 	qsort(b.at, b.count, sizeof(*b.at), texts_compare);
@@ -223,13 +223,13 @@ static bool explain_missed(const struct explanation *e)
 	lost = !returned_between(e, element, 0, LIN_NEVER);
 	put_call(e, " after", e->of->put, element, lost ? " had completed, and no operation returned that element" :
 		 " had completed, and that element had not been taken");
-	return named(e, lost ? "lost element" : NULL);
+	return named(e, lost ? "lost element" : nullptr);
 }
 
 /* Explains two elements that were put one after the other and taken in the wrong order. */
 static bool explain_order(struct explanation *e)
 {
-	const struct history_call *in[2] = { NULL }, *out[2] = { NULL };
+	const struct history_call *in[2] = { nullptr }, *out[2] = { nullptr };
 	bool stack = !strcmp(e->of->model, "stack");
 
 	for (uint32_t i = 0, n = 0; i < e->c->members; i++)
@@ -274,7 +274,7 @@ static bool explain_left(const struct explanation *e)
 /* True if a put of the element completed before the culprit started, and no later call returned or removed the element. */
 static bool is_lost(const struct explanation *e, struct wire_text element)
 {
-	const struct history_call *put = NULL;
+	const struct history_call *put = nullptr;
 
 	for (const struct history_call *c = e->call; c < e->end && c->called < e->culprit->called; c++)
 		if (c->outcome == HISTORY_OK && c->returned < e->culprit->called && is(e, c, e->of->put) &&
@@ -307,7 +307,7 @@ static bool explain_absent(const struct explanation *e, const struct history_cal
 	if (!is(e, by, "read") || calls_between(e, e->of->take, element, 0, w->returned))
 		return named(e, WHY_STALE_READ);
 	/* No older state lacks an initial element. */
-	return named(e, occurrences(e->initial, element) ? NULL :
+	return named(e, occurrences(e->initial, element) ? nullptr :
 		     why_went_back(history_call_process(e->h, by), history_call_process(e->h, w)));
 }
 
@@ -351,7 +351,7 @@ static bool explain_two_reads(const struct explanation *e, const struct history_
 /* Explains a read that contradicts another read, or the last call on one element. */
 static bool explain_read(const struct explanation *e)
 {
-	const struct history_call *w = e->culprit, *last = NULL;
+	const struct history_call *w = e->culprit, *last = nullptr;
 	struct wire_text element;
 
 	for (uint32_t i = 0; i < e->c->members; i++) {
@@ -428,7 +428,7 @@ static bool explain_members(struct explanation *e, const char *model)
 
 void objects_reason(struct buf *to, const struct model_case *m, struct judge_contradiction *c, const struct clause *but)
 {
-	struct buf clause = { 0 };
+	struct buf clause = {};
 	struct explanation e = { .h = m->history, .c = c, .call = m->calls, .end = m->calls + m->calls_count,
 				 .initial = { m->initial, m->initial ? strlen(m->initial) : 0 }, .out = &clause };
 	bool explained;

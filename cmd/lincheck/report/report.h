@@ -8,7 +8,7 @@
 
 struct judge_source {
 	const struct history *history;
-	const char *name;               /* of the file; NULL: there is one alone */
+	const char *name;               /* of the file; nullptr: there is one alone */
 };
 
 /* A verdict in words, with the operations of a contradiction. */
@@ -19,7 +19,7 @@ void judge_json(FILE *, const struct judge_source *, const struct judgement *, b
 void judge_tell_stats(FILE *, const struct judge_source *, const struct judgement *, double seconds);
 /* Returns the explanation as one line, allocated. */
 char *judge_why(const struct judge_contradiction *);
-/* After a no to JUDGE_STRICT, whether the transactions are serializable: a sentence; NULL where that is no question. */
+/* After a no to JUDGE_STRICT, whether the transactions are serializable: a sentence; nullptr where that is no question. */
 const char *judge_weaker(const struct judge_source *, const struct judgement *);
 /* The order of the operations that took effect, one JSON object a line. */
 void judge_put_order(FILE *, const struct history *, const struct judgement *);

@@ -48,7 +48,7 @@ static void put_presence(struct buf *words, struct wire_text list, struct wire_t
 /* Lists the acknowledged elements that the read lacks, unless the bar already names the only one. */
 static void put_missing(struct buf *words, const struct scene *s, const struct history_call *read)
 {
-	struct lost_writes missing = { 0 };
+	struct lost_writes missing = {};
 
 	lost_writes_of_read(&missing, s->h, s->c->key, read);
 	if (missing.count < 2)
@@ -68,7 +68,7 @@ static void describe_list(struct scene *s, uint32_t bar, const struct history_ca
 		return;
 	words->len--;
 	if (list.len > WHOLE_LIST_BYTES) {
-		uintmax_t count = count_elements(list, (struct wire_text){ 0 });
+		uintmax_t count = count_elements(list, (struct wire_text){});
 
 		words->len = 0;
 		buf_printf(words, "%s %ju element%s", read ? "read" : "drained", count, count == 1 ? "" : "s");

@@ -34,7 +34,7 @@ static void add_step(struct scene *s, uint32_t i)
 {
 	const struct serial_step *step = &s->c->step[i];
 	uint32_t from = bar_of(s, step->txn), to = bar_of(s, s->c->step[(i + 1) % s->c->steps].txn);
-	struct buf label = { 0 }, fitted = { 0 };
+	struct buf label = {}, fitted = {};
 
 	if (from == s->picture.bars || to == s->picture.bars || i == CONTRADICTION_BARS_MAX)
 		return;
@@ -145,7 +145,7 @@ static void describe_member(struct scene *s, uint32_t bar)
 	const char *line = all.at;
 	uint32_t lines = 0;
 
-	*words = (struct buf){ 0 };
+	*words = (struct buf){};
 	for (const struct serial_micro *m = t->micro; m < t->micro + t->count; m++, line += strcspn(line, "\n") + 1) {
 		bool minor = !is_key_of_steps(s, m->key);
 

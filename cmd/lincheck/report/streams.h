@@ -11,7 +11,7 @@ enum { STREAMS_MEMBERS_MAX = 5 };
 struct streams_finding {
 	enum { STREAMS_RULE, STREAMS_GARBAGE, STREAMS_STALLED } kind;
 	enum stream_result rule;        /* of STREAMS_RULE */
-	const struct stream_message *message, *earlier;         /* each may be NULL */
+	const struct stream_message *message, *earlier;         /* each may be nullptr */
 	struct stream_move move;        /* of the operation that shows the anomaly */
 	struct wire_text value;         /* of STREAMS_GARBAGE */
 };

@@ -22,7 +22,7 @@ void why_of_key(struct buf *, const struct history *, struct judge_contradiction
 void why_by_count(struct buf *, const struct history *, struct judge_contradiction *);
 const uint32_t *why_listed(const struct judge_contradiction *, uint32_t *count);
 
-/* Explains a contradiction of transactions.  why_anomaly returns the name for people, or NULL if none is proved. */
+/* Explains a contradiction of transactions.  why_anomaly returns the name for people, or nullptr if none is proved. */
 void why_of_transactions(struct buf *, const struct history *, const struct judge_contradiction *);
 bool why_is_cycle(const struct judge_contradiction *);
 const char *why_anomaly(const struct history *, const struct judge_contradiction *);

@@ -10,7 +10,7 @@ static uint64_t line_of(const struct history *h, uint32_t i)
 	return t->certain && t->returned != SERIAL_NEVER ? t->returned : t->called;
 }
 
-/* Returns the transaction's first micro-operation of that kind on the key, or NULL. */
+/* Returns the transaction's first micro-operation of that kind on the key, or nullptr. */
 static const struct serial_micro *find_micro(const struct history *h, uint32_t i, enum serial_kind kind, uint32_t key)
 {
 	const struct serial_txn *t = history_transaction(h, i);
@@ -18,7 +18,7 @@ static const struct serial_micro *find_micro(const struct history *h, uint32_t i
 	for (uint32_t m = 0; m < t->count; m++)
 		if (t->micro[m].kind == kind && t->micro[m].key == key)
 			return &t->micro[m];
-	return NULL;
+	return nullptr;
 }
 
 /* --- Impossible reads --- */
@@ -151,7 +151,7 @@ static const char *common_name(const char *name, const struct judge_contradictio
 		{ "internal", "internal inconsistency" }, { "duplicate-elements", "duplicate element" },
 		{ "incompatible-order", "incompatible order" },
 	};
-	uint32_t n[SERIAL_NO_ORDER + 1] = { 0 };
+	uint32_t n[SERIAL_NO_ORDER + 1] = {};
 	bool same_key = true;
 
 	for (size_t i = 0; i < sizeof(common) / sizeof(*common); i++)
@@ -162,21 +162,21 @@ static const char *common_name(const char *name, const struct judge_contradictio
 		same_key = same_key && c->step[i].key == c->step[0].key;
 	}
 	if (!strcmp(name, "G2"))
-		return c->steps == 2 && n[SERIAL_RW] == 2 ? "write skew" : NULL;
+		return c->steps == 2 && n[SERIAL_RW] == 2 ? "write skew" : nullptr;
 	if (!strcmp(name, "G-single-realtime"))
-		return n[SERIAL_RW] == 1 && n[SERIAL_RT] ? "stale read" : NULL;
+		return n[SERIAL_RW] == 1 && n[SERIAL_RT] ? "stale read" : nullptr;
 	if (strcmp(name, "G-single") != 0 || n[SERIAL_RW] != 1)
-		return NULL;
+		return nullptr;
 	if (n[SERIAL_WW] || !c->step->by_reads)
-		return same_key && !n[SERIAL_WR] ? "lost update" : NULL;
-	return !same_key ? "read skew" : c->steps == 2 ? "non-repeatable read" : NULL;
+		return same_key && !n[SERIAL_WR] ? "lost update" : nullptr;
+	return !same_key ? "read skew" : c->steps == 2 ? "non-repeatable read" : nullptr;
 }
 
 const char *why_anomaly(const struct history *h, const struct judge_contradiction *c)
 {
 	const char *proved = why_proved(h, c), *common = common_name(proved, c);
 
-	return common ? common : strcmp(proved, "no-order") ? proved : NULL;
+	return common ? common : strcmp(proved, "no-order") ? proved : nullptr;
 }
 
 /* --- The whole --- */
@@ -196,7 +196,7 @@ static void put_lines(struct buf *out, const struct history *h, const struct jud
 /* Only Adya's names need a gloss: the others are already words. */
 static void put_anomaly(struct buf *out, const struct history *h, const struct judge_contradiction *c)
 {
-	const char *proved = why_proved(h, c), *name = *proved == 'G' ? common_name(proved, c) : NULL;
+	const char *proved = why_proved(h, c), *name = *proved == 'G' ? common_name(proved, c) : nullptr;
 
 	buf_printf(out, "(%s%s%s)", proved, name ? ", " : "", name ? name : "");
 }

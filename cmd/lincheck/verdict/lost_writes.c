@@ -77,7 +77,7 @@ static void count_calls(struct lost_writes *lost, const struct history *h, uint3
 
 		if (c->outcome != HISTORY_OK || !(history_call_is(h, c, "add") || history_call_is(h, c, "append")))
 			continue;
-		found = elements ? bsearch(&element, all, elements, sizeof(*all), texts_compare) : NULL;
+		found = elements ? bsearch(&element, all, elements, sizeof(*all), texts_compare) : nullptr;
 		count_write(lost, c->argument, c->returned < before && (!found || found->until < c->called));
 	}
 	buf_release(reads);
@@ -87,7 +87,7 @@ void lost_writes_of_key(struct lost_writes *lost, const struct history *h, uint3
 {
 	uint32_t calls;
 	const struct history_call *call = history_calls(h, key, &calls);
-	struct buf reads = { 0 };
+	struct buf reads = {};
 	uint64_t last_read = 0;
 
 	for (uint32_t i = 0; i < calls; i++)
@@ -103,7 +103,7 @@ void lost_writes_of_key(struct lost_writes *lost, const struct history *h, uint3
 void lost_writes_of_read(struct lost_writes *lost, const struct history *h, uint32_t key,
 			 const struct history_call *read)
 {
-	struct buf reads = { 0 };
+	struct buf reads = {};
 
 	add_read(&reads, h, read);
 	count_calls(lost, h, key, read->called, &reads);
@@ -153,7 +153,7 @@ void lost_writes_of_transactions(struct lost_writes *lost, const struct history 
 	uint64_t *last_read = find_last_reads(h);
 	uint32_t count;
 	const struct serial_txn *txn = history_transactions(h, &count);
-	struct buf seen = { 0 };
+	struct buf seen = {};
 	size_t pairs;
 
 	for (uint32_t i = 0; i < count; i++)

@@ -135,7 +135,7 @@ bool account_settle(struct account *a, bool with_chance_gaps, struct buf *warnin
 	while (*rest)
 		account_add_gap(a, strsep(&rest, "\n"));
 	free(chance_gaps);
-	for (const char *gap = NULL; (gap = buf_next_string(&a->gaps, gap));)
+	for (const char *gap = nullptr; (gap = buf_next_string(&a->gaps, gap));)
 		if (!strstr(failure_record()->rows, gap) && (gap != a->gaps.at || !a->options->trial.strict))
 			buf_printf(warnings, "%s\n", gap);
 	if (!a->gaps.len || !a->options->trial.strict)

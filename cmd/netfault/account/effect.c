@@ -1,9 +1,9 @@
 /* effect: see effect.h */
 #include "cmd/netfault/account/effect.h"
 
-static const char *const reads[] = { "read", "r", "get", "poll", "final-poll", "assign", "dequeue", "pop", "drain", NULL };
+static const char *const reads[] = { "read", "r", "get", "poll", "final-poll", "assign", "dequeue", "pop", "drain", nullptr };
 static const char *const writes[] = {
-	"write", "w", "put", "cas", "delete", "d", "add", "append", "enqueue", "push", "publish", "send", "broadcast", NULL,
+	"write", "w", "put", "cas", "delete", "d", "add", "append", "enqueue", "push", "publish", "send", "broadcast", nullptr,
 };
 
 static bool is_listed(const char *const *names, struct wire_text f)

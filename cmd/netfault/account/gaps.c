@@ -18,7 +18,7 @@ static const uint64_t LOCK_STALL_NS = 10000000000;      /* and a lock that is he
 /* A search reports a SUSPICIOUS gap for any seed, but it fails for such a gap only as for a CHANCE gap. */
 enum weight { CERTAIN, SUSPICIOUS, CHANCE };
 
-__attribute__((format(printf, 3, 4)))
+[[gnu::format(printf, 3, 4)]]
 static void add(struct account *a, enum weight weight, const char *fmt, ...)
 {
 	char text[TEXT_BYTES];
@@ -113,10 +113,10 @@ static bool is_unconfirmed(const struct account *a, const struct account_node *n
 	return !works(&n->reads) && n->reads.successes && !reads_stalled(a, n);
 }
 
-/* Writes the names of the nodes that must serve and pass the test.  Returns the first such node, or NULL. */
+/* Writes the names of the nodes that must serve and pass the test.  Returns the first such node, or nullptr. */
 static const struct account_node *list(const struct account *a, node_test *test, struct buf *names)
 {
-	const struct account_node *first = NULL;
+	const struct account_node *first = nullptr;
 	size_t count = 0;
 
 	names->len = 0;
@@ -173,7 +173,7 @@ static void check_writers(struct account *a, struct buf *names)
 
 static void check_writes(struct account *a, struct buf *names)
 {
-	const struct tally *stalled = NULL;
+	const struct tally *stalled = nullptr;
 	uint64_t attempts = 0, failures = 0;
 
 	for (const struct account_node *n = a->node; n <= a->node + a->nodes; n++) {
@@ -292,7 +292,7 @@ void account_find_gaps(struct account *a)
 {
 	const struct net_options *o = a->options;
 	struct coverage_counts *c = &a->coverage->counts;
-	struct buf names = { 0 };
+	struct buf names = {};
 
 	c->runs = 1;
 	c->nodes = (uint32_t)a->nodes;

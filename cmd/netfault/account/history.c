@@ -138,7 +138,7 @@ static void count_alone(struct account_node *n, const struct operation *op, stru
 static struct evidence count_at_nodes(struct account *a, const struct operation *op, struct moment end, enum outcome outcome)
 {
 	bool is_counted = false;
-	struct evidence most = { 0, NULL }, e;
+	struct evidence most = { 0, nullptr }, e;
 	size_t repliers = 0, replier = 0;
 
 	for (size_t i = 0; a->contacts.count && op->node == a->nodes && i < a->nodes; i++) {
@@ -170,7 +170,7 @@ static void count_at_target(const struct account *a, struct target *t, const str
 	t->successes = succeeded ? 0 : successes;
 }
 
-/* Returns the number of the line's target, or INDEX_NONE if there are too many.  `key` is NULL for all keys. */
+/* Returns the number of the line's target, or INDEX_NONE if there are too many.  `key` is nullptr for all keys. */
 static uint32_t find_target(struct account *a, const struct wire_value *f, const struct wire_value *key)
 {
 	const uint64_t hash = hash_of_value(f) + (key ? 3 * hash_of_value(key) : 0);
@@ -219,7 +219,7 @@ static void invoke(const struct reader *r, struct operation *op, struct moment a
 		.node = find_node(r, r->account->nodes), .line = r->line, .start = at, .is_final = field[FINAL].kind != WIRE_ABSENT,
 		.request = elements_invoke(&r->account->elements, &field[F], &field[KEY], &field[VALUE]),
 	};
-	op->target[0] = field[F].kind ? find_target(r->account, &field[F], NULL) : INDEX_NONE;
+	op->target[0] = field[F].kind ? find_target(r->account, &field[F], nullptr) : INDEX_NONE;
 	op->target[1] = field[F].kind && field[KEY].kind ? find_target(r->account, &field[F], &field[KEY]) : INDEX_NONE;
 	op->may_change = op->effect & EFFECT_WRITE || op->request.kind == ELEMENT_DEQUEUE;
 	if (wire_u64(&field[ADAPTER], &op->adapter))
@@ -307,7 +307,7 @@ void account_read(struct account *a, const char *path, uint64_t origin_ns, uint6
 	struct reader r = { .account = a, .origin_ns = origin_ns, .end_ns = end_ns };
 	struct stat st;
 	FILE *history;
-	char *text = NULL;
+	char *text = nullptr;
 	size_t room = 0;
 
 	/* Opening a FIFO would block. */

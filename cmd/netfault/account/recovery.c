@@ -55,7 +55,7 @@ static const char *problem_of(const struct recovery_client *c)
 {
 	if (!c->successes && c->attempts > (c->is_adapter ? 0 : 1))
 		return "never succeeded after the faults had ended";
-	return c->is_adapter && c->is_reading ? "did not complete its final reads" : NULL;
+	return c->is_adapter && c->is_reading ? "did not complete its final reads" : nullptr;
 }
 
 void recovery_warn(const struct recovery *r)

@@ -12,7 +12,7 @@ enum { HISTORY_BYTES = 1 << 16 };
 struct builtin {
 	struct router_end end;
 	struct buf inbox;
-	struct service *service;        /* NULL: the clients of the workload */
+	struct service *service;        /* nullptr: the clients of the workload */
 };
 
 static enum router_loss put(struct router_end *to, struct router_end *from, const char *lines, size_t len)
@@ -57,7 +57,7 @@ void builtins_open(struct builtins *all, struct router *router, struct faults *f
 	}
 	if (o->cluster.workload)
 		add(all, ROUTER_CLIENT, "the workload");
-	all->history = o->cluster.history ? fopen(o->cluster.history, "we") : NULL;
+	all->history = o->cluster.history ? fopen(o->cluster.history, "we") : nullptr;
 	if (o->cluster.history && !all->history)
 		die(EXIT_SYSTEM, "cannot open '%s': %s", o->cluster.history, strerror(errno));
 }
@@ -65,7 +65,7 @@ void builtins_open(struct builtins *all, struct router *router, struct faults *f
 /* builtins_close reports a write error. */
 static void write_history(struct builtins *all, size_t bytes_min)
 {
-	struct buf *b = all->history ? maelstrom_history(all->workload) : NULL;
+	struct buf *b = all->history ? maelstrom_history(all->workload) : nullptr;
 
 	if (!b || !b->len || b->len < bytes_min)
 		return;
@@ -129,14 +129,14 @@ static void calm(struct builtins *all)
 
 void builtins_turn(struct builtins *all)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	run_update_clock(all->run);
 	for (size_t k = 0; k < all->count; k++) {
 		struct builtin *b = &all->builtin[k];
 		struct buf inbox = b->inbox;
 
-		b->inbox = (struct buf){ 0 };
+		b->inbox = (struct buf){};
 		for (const char *p = inbox.at, *end = p + inbox.len, *newline; p < end; p = newline + 1) {
 			newline = memchr(p, '\n', (size_t)(end - p));
 			serve(all, b, p, (size_t)(newline - p), &lines);

@@ -16,8 +16,8 @@ struct builtins {
 	struct router *router;
 	struct faults *faults;
 	const struct handshake *handshake;
-	struct maelstrom *workload;     /* or NULL */
-	FILE *history;                  /* of the workload; or NULL */
+	struct maelstrom *workload;     /* or nullptr */
+	FILE *history;                  /* of the workload; or nullptr */
 	uint64_t server_messages;       /* between nodes and services since all were ready, for the workload's report */
 	struct builtin *builtin;
 	size_t count;

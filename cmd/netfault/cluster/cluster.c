@@ -15,7 +15,7 @@ enum { KEPT_COPY_BYTES = 1 << 20 };
 static bool intercept(void *owner, struct router_end *from, struct wire_text src, struct wire_text dest, struct wire_text line)
 {
 	struct cluster *c = owner;
-	struct member *node = from->role == ROUTER_NODE ? members_get(&c->members, from) : NULL;
+	struct member *node = from->role == ROUTER_NODE ? members_get(&c->members, from) : nullptr;
 	const bool replies_to_init = node && !node->ready && wire_text_is(dest, c->handshake.src);
 
 	if (!replies_to_init && !wire_text_is(dest, "net"))
@@ -58,7 +58,7 @@ void cluster_open(struct cluster *c, struct run *run, struct engine engine)
 	c->run = run;
 	c->engine = engine;
 	c->advice = (struct advice){ .members = &c->members };
-	c->stamp = (struct stamp){ 0 };
+	c->stamp = (struct stamp){};
 	c->faults = (struct faults){
 		.run = run, .network = &c->network, .members = &c->members, .handshake = &c->handshake, .engine = &c->engine,
 	};
@@ -109,7 +109,7 @@ void cluster_close(struct cluster *c)
 	members_close(&c->members);
 	router_close(&c->router);
 	buf_release(&c->stamp.lines);
-	failure_clock(NULL);
+	failure_clock(nullptr);
 }
 
 /* --- Nodes --- */
@@ -169,7 +169,7 @@ void cluster_announce_down(struct cluster *c, const struct router_end *gone)
 
 struct router_end *cluster_announce_to_last(struct cluster *c, const struct router_group *g)
 {
-	struct router_end *last = NULL;
+	struct router_end *last = nullptr;
 	size_t up = 0;
 
 	for (size_t i = 0; i < g->count; i++) {
@@ -177,7 +177,7 @@ struct router_end *cluster_announce_to_last(struct cluster *c, const struct rout
 		last = g->node[i]->up ? g->node[i] : last;
 	}
 	if (up != 1 || c->run->options->cluster.no_hints || members_get(&c->members, last)->command != COMMAND_STORE)
-		return NULL;
+		return nullptr;
 	for (size_t i = 0; i < g->count; i++)
 		if (g->node[i] != last)
 			send_peer_down(c, last, g->node[i]->name);

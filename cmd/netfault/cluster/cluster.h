@@ -43,7 +43,7 @@ void cluster_node_exited(struct cluster *, struct member *, int status, bool req
 void cluster_announce_down(struct cluster *, const struct router_end *);
 /*
  * Call instead during the shutdown.  If one local node of the group is left, it gets peer_down for all others, so that it does not
- * wait to transfer its leadership.  Returns that node, or NULL.
+ * wait to transfer its leadership.  Returns that node, or nullptr.
  */
 struct router_end *cluster_announce_to_last(struct cluster *, const struct router_group *);
 

@@ -74,7 +74,7 @@ void exit_keep_message(struct member *m, const char *lines)
 	const char *end = lines + strlen(lines), *start;
 
 	free(m->last_exit.message);
-	m->last_exit.message = NULL;
+	m->last_exit.message = nullptr;
 	for (; end > lines && !m->last_exit.message; end = start) {
 		start = end - 1;
 		while (start > lines && start[-1] != '\n')

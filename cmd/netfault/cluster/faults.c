@@ -113,7 +113,7 @@ const char *faults_order(struct faults *f, const struct fault_order *o, uint64_t
 		if (!out.orders[i].ends && out.orders[i].kind == o->kind)
 			*id = out.orders[i].id;
 	apply_orders(f, &out);
-	return NULL;
+	return nullptr;
 }
 
 static uint64_t next_step(const struct faults *f)

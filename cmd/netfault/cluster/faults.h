@@ -24,7 +24,7 @@ struct faults {
 /* Returns the time at which the next fault starts or ends, or FAULT_NEVER. */
 uint64_t faults_deadline(const struct faults *);
 void faults_apply_due(struct faults *);
-/* Applies an order now.  Returns NULL and sets *id, to 0 if the fault has none, or returns why the order failed. */
+/* Applies an order now.  Returns nullptr and sets *id, to 0 if the fault has none, or returns why the order failed. */
 const char *faults_order(struct faults *, const struct fault_order *, uint64_t *id);
 
 /* For --ready: no fault applies between these two calls.  The second one starts the fault model's clock. */

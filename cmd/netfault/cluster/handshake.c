@@ -53,7 +53,7 @@ static void release_held(struct handshake *h)
 {
 	struct buf held = h->held;
 
-	h->held = (struct buf){ 0 };
+	h->held = (struct buf){};
 	update_router(h);
 	for (const char *p = held.at, *end = p + held.len, *newline; p < end; p = newline + 1) {
 		size_t len = (size_t)((newline = memchr(p, '\n', (size_t)(end - p))) - p);

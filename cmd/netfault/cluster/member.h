@@ -12,7 +12,7 @@
 struct member_exit {
 	bool has_happened, was_requested;
 	int status;                     /* of waitpid */
-	char *message;                  /* its last line on standard error, or NULL */
+	char *message;                  /* its last line on standard error, or nullptr */
 };
 
 /* What a node's command shows. */
@@ -26,7 +26,7 @@ struct member {
 	struct run *run;
 	struct router_end *end;
 	char **argv;
-	const char *directory;          /* where its process starts; NULL: here */
+	const char *directory;          /* where its process starts; nullptr: here */
 	uint64_t started_ns;            /* of this incarnation */
 
 	/* Written by handshake.c: */

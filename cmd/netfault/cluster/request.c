@@ -36,7 +36,7 @@ static void put_faults(struct buf *line, const struct requests *r, bool links)
 	struct fault_out out;
 
 	run_update_clock(r->run);
-	fault_net_list(r->network->traffic->net, r->run->now_ns, NULL, NULL, &out);
+	fault_net_list(r->network->traffic->net, r->run->now_ns, nullptr, nullptr, &out);
 	buf_puts(line, ",\"faults\":[");
 	for (size_t i = 0; i < out.count; i++) {
 		struct fault_order o = out.orders[i];
@@ -75,7 +75,7 @@ static bool is_either(struct wire_text type, const char *a, const char *b)
 	return wire_text_is(type, a) || wire_text_is(type, b);
 }
 
-/* Replies with TYPE_ok, and with the fault's id unless it is 0, and the warning unless it is NULL. Some types have lists. */
+/* Replies with TYPE_ok, and with the fault's id unless it is 0, and the warning unless it is nullptr. Some types have lists. */
 static void reply_ok(struct requests *r, struct wire_text type, struct wire_text src, struct wire_text msg_id,
 		     uint64_t id, const char *warning)
 {
@@ -131,7 +131,7 @@ void request_complete(struct requests *r, struct deferred_reply *a, int why)
 	if (a->why)
 		deliver_error(r->delivery, src, msg_id, WIRE_ABORT, strerror(a->why));
 	else
-		reply_ok(r, wire_text_of(a->type), src, msg_id, 0, a->warning.count ? a->warning.text : NULL);
+		reply_ok(r, wire_text_of(a->type), src, msg_id, 0, a->warning.count ? a->warning.text : nullptr);
 	buf_release(&a->src);
 	buf_release(&a->msg_id);
 	free(a);
@@ -142,10 +142,10 @@ static const char *order_fault(struct requests *r, const struct fault_order *o, 
 {
 	if (!r->engine->find_replayed || !r->network->replay)
 		return faults_order(r->faults, o, id);
-	return r->engine->find_replayed(r->engine->owner, o->kind, id) ? NULL : "the replayed trace has no such fault at this time";
+	return r->engine->find_replayed(r->engine->owner, o->kind, id) ? nullptr : "the replayed trace has no such fault at this time";
 }
 
-/* The reply follows when all the nodes are down, or up again. Returns NULL, or why the order failed. */
+/* The reply follows when all the nodes are down, or up again. Returns nullptr, or why the order failed. */
 static const char *kill_nodes(struct requests *r, const struct wire_line *line, const struct fault_order *o,
 			      const struct plan_warning *warning)
 {
@@ -160,19 +160,19 @@ static const char *kill_nodes(struct requests *r, const struct wire_line *line, 
 	buf_add(&a->msg_id, line->msg_id.json.p, line->msg_id.json.len);
 	r->current = a;
 	why = order_fault(r, o, &id);
-	r->current = NULL;
+	r->current = nullptr;
 	if (why)
 		buf_release(&a->msg_id);        /* the caller replies with the error instead */
 	request_complete(r, a, 0);
 	return why;
 }
 
-/* Returns why a crash or restart of a single node is refused, or NULL. */
+/* Returns why a crash or restart of a single node is refused, or nullptr. */
 static const char *refused(const struct requests *r, const struct fault_order *o)
 {
 	struct router_end *e = ends_find(r->ends, wire_text_of(o->nodes));
 
-	return e && e->role == ROUTER_NODE ? e->ops->refuse(e, o->kind) : NULL;
+	return e && e->role == ROUTER_NODE ? e->ops->refuse(e, o->kind) : nullptr;
 }
 
 static const char *without_effect(const struct requests *r, const struct fault_order *o)
@@ -180,7 +180,7 @@ static const char *without_effect(const struct requests *r, const struct fault_o
 	const char **names, *why;
 
 	if (!net_cuts_only_nodes(r->run->options))
-		return NULL;
+		return nullptr;
 	names = must_calloc(r->ends->nodes + 1, sizeof(*names));
 	for (size_t i = 0; i < r->ends->nodes; i++)
 		names[i] = r->ends->listed[i]->name;
@@ -221,7 +221,7 @@ static void order(struct requests *r, const struct wire_line *line)
 
 enum { NODE, LISTEN, SERVER, ADDRESS, GROUP, FIELDS };
 
-/* Returns NULL, or why the request is refused. */
+/* Returns nullptr, or why the request is refused. */
 static const char *set_peer(struct requests *r, const struct net_peer *is, enum wire_code *code)
 {
 	static const char *const taken[] = {
@@ -235,7 +235,7 @@ static const char *set_peer(struct requests *r, const struct net_peer *is, enum 
 	if (was && taken[was->role])
 		return taken[was->role];
 	if (was && was->role == ROUTER_CLIENT)
-		was = NULL;             /* it sent lines before it was added as a peer */
+		was = nullptr;          /* it sent lines before it was added as a peer */
 	why = r->engine->set_peer(r->engine->owner, is);
 	if (!why && !was != !is->address)
 		ends_trace_change(r->ends, is->name, !is->address);
@@ -265,11 +265,11 @@ static const char *read_peer(struct requests *r, const struct wire_line *line, c
 	if (!wire_string(&value[ADDRESS], text, is.group ? ADDRESS_LIST_BYTES_MAX : ADDRESS_BYTES_MAX))
 		return "address has to be unix:PATH or tcp:HOST:PORT";
 	is.address = text;
-	why = is.group ? address_list_wrong(text) : address_parse_tls(&address, text, &why) ? why : NULL;
+	why = is.group ? address_list_wrong(text) : address_parse_tls(&address, text, &why) ? why : nullptr;
 	return why ? why : set_peer(r, &is, code);
 }
 
-/* Returns why this run can start no node, or NULL. */
+/* Returns why this run can start no node, or nullptr. */
 static const char *obstacle_to_growth(const struct net_options *o)
 {
 	if (o->topology.is_hub)
@@ -278,7 +278,7 @@ static const char *obstacle_to_growth(const struct net_options *o)
 		return "in virtual time the network stays as it began";
 	if (!o->topology.argv)
 		return "this netfault has no common command for its nodes, as in -n COUNT -- COMMAND";
-	return net_can_grow(o) ? NULL : "no node can be added beside --tcp or the nodes of --group";
+	return net_can_grow(o) ? nullptr : "no node can be added beside --tcp or the nodes of --group";
 }
 
 static const char *start_node(struct requests *r, const struct wire_value *value, enum wire_code *code)
@@ -304,7 +304,7 @@ static const char *start_node(struct requests *r, const struct wire_value *value
 		return "there are too many nodes or names";
 	*code = WIRE_ABORT;
 	error = r->run->over ? ECANCELED : r->engine->start_node(r->engine->owner, name);
-	return error ? strerror(error) : NULL;
+	return error ? strerror(error) : nullptr;
 }
 
 /* A malformed line may be part of another protocol, in which a stranger can place a request. */
@@ -325,7 +325,7 @@ static const char *read_proxy(struct requests *r, const struct router_end *from,
 	for (int i = NODE; i <= (adds ? SERVER : NODE); i++)
 		if (!wire_string(&value[i], text[i], ADDRESS_BYTES_MAX))
 			return i == NODE ? "node must be a name" : "listen and server must be addresses";
-	return r->engine->set_proxy(r->engine->owner, &(struct net_tcp){ text[NODE], text[LISTEN], adds ? text[SERVER] : NULL }, code);
+	return r->engine->set_proxy(r->engine->owner, &(struct net_tcp){ text[NODE], text[LISTEN], adds ? text[SERVER] : nullptr }, code);
 }
 
 /* --- Any request --- */
@@ -344,7 +344,7 @@ void request_handle(struct requests *r, struct router_end *from, struct wire_tex
 	struct wire_line line;
 	enum wire_code code = WIRE_NOT_SUPPORTED;
 	bool malformed = wire_parse(&line, text.p, text.len);
-	const char *why = NULL;
+	const char *why = nullptr;
 
 	if (!line.src.p)
 		return;
@@ -372,5 +372,5 @@ void request_handle(struct requests *r, struct router_end *from, struct wire_tex
 	if (why)
 		deliver_error(r->delivery, line.src, line.msg_id.json, code, why);
 	else
-		reply_ok(r, line.type, line.src, line.msg_id.json, 0, NULL);
+		reply_ok(r, line.type, line.src, line.msg_id.json, 0, nullptr);
 }

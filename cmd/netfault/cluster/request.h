@@ -28,14 +28,14 @@ struct requests {
 	const struct members *members;
 	struct faults *faults;
 	const struct engine *engine;
-	struct deferred_reply *current; /* while a client's crash or restart is being applied; else NULL */
+	struct deferred_reply *current; /* while a client's crash or restart is being applied; else nullptr */
 };
 
 void request_handle(struct requests *, struct router_end *from, struct wire_text line);
 
 /*
  * The reply to a crash or a restart waits until all named nodes are down or up.  An `apply_fault` that finishes later
- * calls request_defer, and passes the result, which may be NULL, to request_complete.  `why` is 0 or an errno value.
+ * calls request_defer, and passes the result, which may be nullptr, to request_complete.  `why` is 0 or an errno value.
  */
 struct deferred_reply *request_defer(struct requests *);
 void request_complete(struct requests *, struct deferred_reply *, int why);

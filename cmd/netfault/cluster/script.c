@@ -12,7 +12,7 @@
 /* An isolated host sees the caller's directory here. */
 #define HOST_HOME "/run/netfault/home/"
 
-/* Returns the program in a shell's message such as `sh: 1: exec: ./node: not found`, or NULL. */
+/* Returns the program in a shell's message such as `sh: 1: exec: ./node: not found`, or nullptr. */
 static char *program_in(char *message)
 {
 	static const char *const endings[] = { ": not found", ": cannot execute: required file not found" };
@@ -24,9 +24,9 @@ static char *program_in(char *message)
 			continue;
 		*end = '\0';
 		colon = strrchr(message, ':');
-		return colon ? colon + 1 + (colon[1] == ' ') : NULL;
+		return colon ? colon + 1 + (colon[1] == ' ') : nullptr;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Makes the paths in HOST_HOME relative, in place. */
@@ -44,7 +44,7 @@ static char *leave_host(char *text)
 static const char *fault_of_host(char *const *argv)
 {
 	enum { WORDS = 3 };     /* enough for `sh -c COMMAND` */
-	char *words[WORDS + 1] = { NULL };
+	char *words[WORDS + 1] = { nullptr };
 	const char *fault;
 
 	for (size_t i = 0; i < WORDS && argv[i]; i++)
@@ -57,11 +57,11 @@ static const char *fault_of_host(char *const *argv)
 
 const char *script_fault_of_member(const struct member *m, int status)
 {
-	char message[FAILURE_ERROR_BYTES], *named[2] = { NULL };
+	char message[FAILURE_ERROR_BYTES], *named[2] = { nullptr };
 	char *const *argv;
 
 	if (!WIFEXITED(status) || !WEXITSTATUS(status))
-		return NULL;
+		return nullptr;
 	snprintf(message, sizeof(message), "%s", failure_error(m->end->name));
 	named[0] = program_in(message);
 	argv = named[0] ? named : m->argv;

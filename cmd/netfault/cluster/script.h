@@ -4,7 +4,7 @@
 
 #include "cmd/netfault/cluster/member.h"
 
-/* Returns the cause, or NULL if the exit has another one.  The status is that of waitpid. */
+/* Returns the cause, or nullptr if the exit has another one.  The status is that of waitpid. */
 const char *script_fault_of_member(const struct member *, int status);
 
 #endif

@@ -14,7 +14,7 @@ enum { TEXTS_MAX = 16 };                /* scripts and variables per argument, w
 struct inspection {
 	const struct member *member;
 	unsigned texts, depth;
-	char *other_directory;          /* the operand of a `cd`, or NULL */
+	char *other_directory;          /* the operand of a `cd`, or nullptr */
 };
 
 /* --- Directories --- */
@@ -22,9 +22,9 @@ struct inspection {
 /* True if the directory, or the node's default directory in it, holds a store. */
 static bool has_store(const void *member, const char *directory)
 {
-	static const char *const defaults[] = { NULL, "raft", "paxos" };
+	static const char *const defaults[] = { nullptr, "raft", "paxos" };
 	const struct member *m = member;
-	struct buf path = { 0 };
+	struct buf path = {};
 	bool found = false;
 
 	for (size_t i = 0; i < sizeof(defaults) / sizeof(*defaults) && !found; i++) {
@@ -105,7 +105,7 @@ static enum member_command classify_file(struct inspection *i, const char *word,
 
 static enum member_command classify_word(struct inspection *i, const char *word, bool uses_variables) /* NOLINT(misc-no-recursion) */
 {
-	const char *variable = uses_variables ? getenv(word + (*word == '$')) : NULL;
+	const char *variable = uses_variables ? getenv(word + (*word == '$')) : nullptr;
 	enum member_command found;
 	char *path;
 
@@ -115,7 +115,7 @@ static enum member_command classify_word(struct inspection *i, const char *word,
 		return COMMAND_STORE;
 	if (hides_path(word))
 		return COMMAND_OPAQUE;
-	path = i->other_directory ? script_locate(word, i->other_directory) : NULL;
+	path = i->other_directory ? script_locate(word, i->other_directory) : nullptr;
 	path = path ? path : script_locate(word, i->member->directory);
 	found = path ? classify_file(i, word, path) : COMMAND_PLAIN;
 	free(path);

@@ -29,7 +29,7 @@ static void isolate(void *isolation)
 	const struct isolation *i = isolation;
 
 	if (isolation_unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC) && start_loopback() &&
-	    !mount(i->image, i->workspace->live, NULL, MS_BIND, NULL) && !chdir(i->workspace->live_files))
+	    !mount(i->image, i->workspace->live, nullptr, MS_BIND, nullptr) && !chdir(i->workspace->live_files))
 		return;
 	warn("cannot isolate the check: %s", strerror(errno));
 	_exit(EXIT_SYSTEM);
@@ -45,7 +45,7 @@ int checks_run(const struct workspace *w, const char *image, bool has_exited, in
 {
 	char *environment[] = {
 		scratch_text("FAULTLINE_STDOUT=%s/" IMAGE_STDOUT, w->live), scratch_text("FAULTLINE_STDERR=%s/" IMAGE_STDERR, w->live),
-		scratch_text("FAULTLINE_EXITED=%d", has_exited), NULL,
+		scratch_text("FAULTLINE_EXITED=%d", has_exited), nullptr,
 	};
 	struct spawn shell = { SPAWN_SHELL(w->options.check, "check"), .more = environment, .out = log };
 	struct isolation isolation = { w, image };

@@ -55,7 +55,7 @@ struct spawned children_start(const struct spawn *s)
 
 void *children_share(size_t bytes)
 {
-	void *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	void *memory = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
 	if (memory == MAP_FAILED)
 		die_of_memory(bytes);
@@ -91,7 +91,7 @@ static bool kill_children(void)
 	if (!list)
 		return false;
 	while (fscanf(list, "%15s", id) == 1)
-		any |= !kill((pid_t)strtol(id, NULL, 10), SIGKILL);
+		any |= !kill((pid_t)strtol(id, nullptr, 10), SIGKILL);
 	fclose(list);
 	return any;
 }
@@ -99,7 +99,7 @@ static bool kill_children(void)
 void children_kill_all(void)
 {
 	while (kill_children())
-		wait(NULL);
+		wait(nullptr);
 }
 
 const char *children_describe(int status)
@@ -120,7 +120,7 @@ static sigset_t awaited_signals(void)
 
 	sigemptyset(&set);
 	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
-		if (!sigaction(signals[i], NULL, &action) && action.sa_handler != SIG_IGN)
+		if (!sigaction(signals[i], nullptr, &action) && action.sa_handler != SIG_IGN)
 			sigaddset(&set, signals[i]);
 	return set;
 }
@@ -129,7 +129,7 @@ static sigset_t awaited_signals(void)
 static int await_exit_or_signal(pid_t child, const sigset_t *signals)
 {
 	for (;;) {
-		const int signal = sigwaitinfo(signals, NULL);
+		const int signal = sigwaitinfo(signals, nullptr);
 		int status;
 
 		if (signal > 0 && signal != SIGCHLD)
@@ -146,13 +146,13 @@ enum exit_status children_supervise(void (*function)(void *), void *with)
 	const sigset_t signals = awaited_signals();
 	int status;
 
-	sigprocmask(SIG_BLOCK, &signals, NULL);
+	sigprocmask(SIG_BLOCK, &signals, nullptr);
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	scratch_root();         /* creates the directory */
 	status = await_exit_or_signal(spawn_must_start(&child, "start the test"), &signals);
 	children_kill_all();
 	scratch_remove();
-	sigprocmask(SIG_UNBLOCK, &signals, NULL);
+	sigprocmask(SIG_UNBLOCK, &signals, nullptr);
 	if (WIFEXITED(status))
 		return (enum exit_status)WEXITSTATUS(status);
 	raise(WTERMSIG(status));

@@ -33,11 +33,11 @@ enum { PROCESS = 1 };
 static struct buf simtime_words(const struct crash_options *o)
 {
 	static time_t start_s;
-	struct buf words = { 0 };
+	struct buf words = {};
 
 	program_require_simtime(EXIT_SYSTEM);
 	if (!start_s)
-		start_s = time(NULL);
+		start_s = time(nullptr);
 	buf_add(&words, (const char *[]){ program_simtime(), scratch_text("--seed=%ju", (uintmax_t)o->seed),
 					  scratch_text("--start=%jd", (intmax_t)start_s), "--", scripts_locate_program(o) }, 5 * sizeof(char *));
 	for (char **word = o->argv; *word; word++)
@@ -48,7 +48,7 @@ static struct buf simtime_words(const struct crash_options *o)
 static void start_simtime(struct execution *p, int input, int channel)
 {
 	const struct workspace *w = p->workspace;
-	char *environment[] = { scratch_text(CALL_REPORT_ENV "=%d", CHANNEL_FD), scratch_text(UNSYNCED_ENV "=%s/" IMAGE_JOURNAL, w->live), NULL };
+	char *environment[] = { scratch_text(CALL_REPORT_ENV "=%d", CHANNEL_FD), scratch_text(UNSYNCED_ENV "=%s/" IMAGE_JOURNAL, w->live), nullptr };
 	struct buf words = simtime_words(&w->options);
 	const struct spawned simtime = children_start(&(struct spawn){
 		.argv = (void *)words.at, .more = environment, .directory = w->live_files, .in = input, .out = SPAWN_PIPE, .err = SPAWN_PIPE,
@@ -149,7 +149,7 @@ static bool receive_report(struct execution *p, struct call_report *report)
 static const char *shown_path(const struct workspace *w, const char *path)
 {
 	const char *inside = *path ? path_below(path, w->live_files) : path;
-	const char *temporary = w->temporary ? path_below(path, w->temporary) : NULL;
+	const char *temporary = w->temporary ? path_below(path, w->temporary) : nullptr;
 
 	if (inside)
 		return scratch_text("%s", inside);
@@ -166,7 +166,7 @@ static dev_t device_of_directory(const char *path)
 /* Returns the file's name in the directory if the call changes it through a hard link from outside, and otherwise its path. */
 static const char *prefer_inner_link(const struct workspace *w, enum fault_call type, const char *path)
 {
-	const char *inner = NULL;
+	const char *inner = nullptr;
 	struct walk tree;
 	struct stat st;
 

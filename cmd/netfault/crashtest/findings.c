@@ -74,18 +74,18 @@ static void put_files(struct findings *f, const char *image, const char *first)
 
 /* --- The kept state --- */
 
-/* Returns NULL after a warning. */
+/* Returns nullptr after a warning. */
 static const char *keep_image(const struct crash_options *o, const char *image)
 {
 	const char *kept = o->keep ? o->keep : DEFAULT_KEEP;
 	int why;
 
 	path_create_parents(kept);
-	for (unsigned n = 2; (why = unsynced_clone(image, kept, NULL)) == EEXIST && !o->keep; n++)
+	for (unsigned n = 2; (why = unsynced_clone(image, kept, nullptr)) == EEXIST && !o->keep; n++)
 		kept = scratch_text(DEFAULT_KEEP ".%u", n);
 	if (why)
 		warn("cannot keep the damaged state in '%s': %s", kept, strerror(why));
-	return why ? NULL : kept;
+	return why ? nullptr : kept;
 }
 
 static void keep(struct findings *f, const char *image, uint64_t point)
@@ -95,7 +95,7 @@ static void keep(struct findings *f, const char *image, uint64_t point)
 	const bool has_input = !stat(input, &st) && st.st_size;
 
 	if (has_input)
-		workspace_copy(input, scratch_text("%s/" PROGRAM_INPUT, image), NULL);
+		workspace_copy(input, scratch_text("%s/" PROGRAM_INPUT, image), nullptr);
 	kept = keep_image(&f->workspace->options, image);
 	if (kept)
 		buf_printf(&f->ending, "The first damaged state is in %s/" IMAGE_FILES ".  ", kept);
@@ -115,12 +115,12 @@ static const struct state_loss *find_loss(const struct state_losses *all, uint64
 	for (size_t i = all->count; i-- > 0;)
 		if (states_loss_key(all->loss[i]) == key)
 			return &all->loss[i];
-	return NULL;
+	return nullptr;
 }
 
 static void put_printed(struct buf *b, const char *image)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 	const char *last;
 
 	buf_putc(&lines, '\n');
@@ -179,7 +179,7 @@ void findings_add(struct findings *f, const struct execution *program, const str
 void findings_forget_points(struct findings *f)
 {
 	weaknesses_release(&f->weaknesses);
-	f->weaknesses = (struct weaknesses){ 0 };
+	f->weaknesses = (struct weaknesses){};
 	f->tested = f->sampled = 0;
 }
 

@@ -10,8 +10,8 @@ struct findings {
 	const struct workspace *workspace;
 	struct file_tree initial, final;        /* before and after a run without a crash */
 	uint64_t points, tested, sampled;       /* sampled: tested with only some of their states */
-	const char *outside;                    /* a file that the program has changed elsewhere; or NULL */
-	const char *changed_by_setup;           /* a file that a background process of the setup has changed; or NULL */
+	const char *outside;                    /* a file that the program has changed elsewhere; or nullptr */
+	const char *changed_by_setup;           /* a file that a background process of the setup has changed; or nullptr */
 	bool left_background;
 	unsigned gaps;                          /* from unsynced_gaps */
 	bool runs_differ;                       /* in their numbers of points */

@@ -55,7 +55,7 @@ static unsigned count_processors(void)
 
 static void set_option(struct crash_options *o, const struct opt_state *given, enum option id)
 {
-	static const char *const models[] = { "posix", "ext4", NULL };
+	static const char *const models[] = { "posix", "ext4", nullptr };
 
 	switch (id) {
 	case OPT_SETUP: o->setup = opt_last(given, o->setup); break;

@@ -7,9 +7,9 @@
 enum { CRASH_JOBS_MAX = 256 };
 
 struct crash_options {
-	const char *setup, *check;      /* shell commands; setup may be NULL */
+	const char *setup, *check;      /* shell commands; setup may be nullptr */
 	char **argv;
-	const char *keep;               /* or NULL */
+	const char *keep;               /* or nullptr */
 	bool ext4;
 	uint64_t seed, time_ns;
 	uint64_t point;                 /* the only one to test, from 1; or 0 */

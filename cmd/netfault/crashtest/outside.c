@@ -18,7 +18,7 @@ static bool is_outside(const char *path)
 {
 	const char *shared = path_below(path, "/dev/shm");
 
-	return shared ? strchr(shared, '/') != NULL : *path == '/' || path_below(path, SHOWN_TMPDIR);
+	return shared ? strchr(shared, '/') != nullptr : *path == '/' || path_below(path, SHOWN_TMPDIR);
 }
 
 /* `created` has the outside paths that the program has created so far.  A directory brings its files along. */
@@ -43,9 +43,9 @@ static bool is_lasting(const char *path, const struct numbering *created)
 
 const char *outside_find_lasting(const struct execution *p)
 {
-	struct numbering created = { 0 };
-	struct memory memory = { 0 };
-	const char *found = NULL;
+	struct numbering created = {};
+	struct memory memory = {};
+	const char *found = nullptr;
 
 	for (const struct program_call *c = p->call; c < p->call + p->calls && !found; c++) {
 		const char *made = c->type == FAULT_CALL_CREATE ? c->path : c->new_path;
@@ -81,7 +81,7 @@ static const char *find_untraced(const struct execution *p, const struct file_tr
 		if (!S_ISSOCK(file->mode) && (!twin || twin->hash != file->hash) && !is_changed_by_call(p, file->path))
 			return file->path;
 	}
-	return NULL;
+	return nullptr;
 }
 
 const char *outside_find_untraced(const struct execution *p, const struct file_tree *initial, const struct file_tree *final)
@@ -105,8 +105,8 @@ static bool is_found_through(const char *name, const char *path)
 static void explain(const struct crash_options *o, const char *path)
 {
 	static const char *const names[] = { "HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME", "XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_RUNTIME_DIR" };
-	const char *name = NULL, *assignments = "";
-	struct buf command = { 0 };
+	const char *name = nullptr, *assignments = "";
+	struct buf command = {};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
 		if (!is_found_through(names[i], path))

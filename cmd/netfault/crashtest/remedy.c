@@ -39,7 +39,7 @@ const struct program_call *remedy_last_change(const struct program_call *call, s
 /* Returns the first call after the point that has this path.  A chmod counts only if no change of the data follows it. */
 static const struct program_call *next_call_on(const struct crash_evidence *e, const char *path)
 {
-	const struct program_call *chmod = NULL;
+	const struct program_call *chmod = nullptr;
 
 	for (const struct program_call *c = e->call + e->before; c < e->call + e->calls; c++) {
 		if (is_call(c, FAULT_CALL_MODE, path))
@@ -55,20 +55,20 @@ static const struct program_call *find_rename(const struct crash_evidence *e, co
 {
 	for (const struct program_call *c = e->call + e->before; c-- > e->call;) {
 		if (c->type != FAULT_CALL_FLUSH && c->type != FAULT_CALL_MODE && !strcmp(c->path, path))
-			return NULL;
+			return nullptr;
 		if (c->type == FAULT_CALL_RENAME && !c->crosses_devices && path_below(path, c->new_path))
 			return c;
 	}
-	return NULL;
+	return nullptr;
 }
 
-/* Returns the failed rename that the program is replacing by a copy to this path, or NULL. */
+/* Returns the failed rename that the program is replacing by a copy to this path, or nullptr. */
 static const struct program_call *find_failed_rename(const struct crash_evidence *e, const char *path)
 {
 	for (const struct program_call *c = e->call + e->before; c-- > e->call;)
 		if (c->type == FAULT_CALL_RENAME && path_below(path, c->new_path))
-			return c->crosses_devices ? c : NULL;
-	return NULL;
+			return c->crosses_devices ? c : nullptr;
+	return nullptr;
 }
 
 /* A file's last flush, and the writes after it. */
@@ -80,7 +80,7 @@ struct late_writes {
 /* Searches the calls before `end`, and follows renames. */
 static struct late_writes find_late_writes(const struct crash_evidence *e, const struct program_call *end, const char *path)
 {
-	struct late_writes late = { 0 };
+	struct late_writes late = {};
 
 	for (const struct program_call *c = end; c-- > e->call && !is_call(c, FAULT_CALL_CREATE, path);) {
 		if (is_call(c, FAULT_CALL_FLUSH, path) || is_call(c, FAULT_CALL_FLUSH, "")) {
@@ -94,7 +94,7 @@ static struct late_writes find_late_writes(const struct crash_evidence *e, const
 		if (is_call(c, FAULT_CALL_RENAME, path))
 			path = c->path;
 	}
-	return (struct late_writes){ 0 };
+	return (struct late_writes){};
 }
 
 /* A buffer delays one write of the flushing thread.  The flush then finds nothing new, or follows the write of a full buffer. */
@@ -141,7 +141,7 @@ static const char *await_write(const char *path)
 	return scratch_text("a flush covers only the writes that have returned: wait for the write to '%s' (await, join) before the fsync", path);
 }
 
-/* Returns NULL unless the calls before `end` flush the file, but too early. */
+/* Returns nullptr unless the calls before `end` flush the file, but too early. */
 static const char *flush_later(const struct crash_evidence *e, const struct program_call *end, const char *path, const char *deadline)
 {
 	const struct late_writes late = find_late_writes(e, end, path);
@@ -151,7 +151,7 @@ static const char *flush_later(const struct crash_evidence *e, const struct prog
 	if (e->has_mappings && (late.count || ends_with_flush(e, end, path)))
 		return scratch_text("'%s' is changed after its flush: msync or fsync after the last store or write, %s", path, deadline);
 	if (!late.count)
-		return NULL;
+		return nullptr;
 	return scratch_text("'%s' is written after its fsync: fsync after the last write, %s%s", path, deadline,
 			    suggests_buffer(e, late) ? BUFFER_HINT : "");
 }
@@ -171,7 +171,7 @@ static const struct program_call *find_replacement(const struct crash_evidence *
 	for (const struct program_call *c = e->call + e->before; c < e->call + e->calls && !is_call(c, FAULT_CALL_CREATE, path); c++)
 		if (c->type == FAULT_CALL_RENAME && path_below(path, c->new_path))
 			return c;
-	return NULL;
+	return nullptr;
 }
 
 /* True if the program writes to the path after the point, which it does not for a new link. */
@@ -194,7 +194,7 @@ static const char *remedy_for_removal(const struct crash_evidence *e, const stru
 				    "(RENAME_EXCHANGE), or make that a symbolic link and rename a new link to it",
 				    replacement ? replacement->new_path : last->path);
 	if (!replacement && !is_recreated)
-		return NULL;
+		return nullptr;
 	if (!replacement)
 		preparation = is_rewritten(e, last->path) ? "write and fsync a temporary file; " : "create the new one under a temporary name; ";
 	return scratch_text("do not remove '%s' first: %sa rename replaces it atomically%s", last->path, preparation,
@@ -210,7 +210,7 @@ const char *remedy_for_kill(const struct crash_evidence *e)
 	if (e->is_premature)
 		return "report success only after the change is written and flushed";
 	if (last == &no_call)
-		return NULL;
+		return nullptr;
 	if (failed)
 		return rename_on_one_device(failed);
 	if (last->type == FAULT_CALL_RENAME && changes_data(next, path))
@@ -222,7 +222,7 @@ const char *remedy_for_kill(const struct crash_evidence *e)
 		return remedy_for_removal(e, last);
 	if (changes_data(next, path))
 		return scratch_text("do not write '%s' in place: write a temporary file, fsync it, and rename it to '%s'", path, path);
-	return NULL;
+	return nullptr;
 }
 
 /* --- A power failure --- */

@@ -14,7 +14,7 @@ struct crash_evidence {
 /* Returns the last of these calls that changes a file of the directory.  Without any, its type is FAULT_CALL_NONE. */
 const struct program_call *remedy_last_change(const struct program_call *, size_t count);
 
-/* These return one sentence, or NULL if the pattern is unknown. */
+/* These return one sentence, or nullptr if the pattern is unknown. */
 const char *remedy_for_kill(const struct crash_evidence *);
 const char *remedy_for_loss(const struct crash_evidence *, struct state_loss);
 

@@ -29,7 +29,7 @@ static void copy_script(const char *word, const char *directory)
 	to = scratch_text("%s/%s", directory, word);
 	path_create_parents(to);
 	if (access(to, F_OK))
-		workspace_copy(real, to, NULL);
+		workspace_copy(real, to, nullptr);
 }
 
 static void copy_scripts_of(const char *text, const char *directory)

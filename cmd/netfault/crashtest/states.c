@@ -149,7 +149,7 @@ static void test_next(const struct workspace *w, struct point_states *all, struc
 static void test_kill(const struct workspace *w, struct point_states *all)
 {
 	all->count = 0;
-	test_next(w, all, (struct unsynced_loss){ 0 });
+	test_next(w, all, (struct unsynced_loss){});
 }
 
 /* The extremes after the exit are the most likely to fail, so they are tested in any case. */

@@ -73,7 +73,7 @@ static int compare_files(const void *one, const void *other)
 struct file_tree file_tree_read(const char *directory)
 {
 	struct walk walk;
-	struct file_tree t = { 0 };
+	struct file_tree t = {};
 	uint64_t contents;
 
 	walk_init(&walk, directory, WALK_ONE_DEVICE);
@@ -97,7 +97,7 @@ struct file_tree file_tree_read(const char *directory)
 
 const struct tree_file *file_tree_find(const struct file_tree *t, const char *path)
 {
-	return t->count ? bsearch(path, t->file, t->count, sizeof(*t->file), compare_path) : NULL;
+	return t->count ? bsearch(path, t->file, t->count, sizeof(*t->file), compare_path) : nullptr;
 }
 
 void file_tree_release(struct file_tree *t)

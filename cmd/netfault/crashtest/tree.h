@@ -21,9 +21,9 @@ struct file_tree {
 };
 
 struct file_tree file_tree_read(const char *directory);
-/* Returns NULL if there is no such file. */
+/* Returns nullptr if there is no such file. */
 const struct tree_file *file_tree_find(const struct file_tree *, const char *path);
-/* Appends a text such as `empty` or `4 bytes: "old\n"`.  The file may be NULL. */
+/* Appends a text such as `empty` or `4 bytes: "old\n"`.  The file may be nullptr. */
 void file_tree_describe(struct buf *, const char *directory, const struct tree_file *);
 void file_tree_release(struct file_tree *);
 

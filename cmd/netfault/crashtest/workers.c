@@ -18,7 +18,7 @@ struct workers {
 	const struct workspace *workspace;
 	struct pollfd job[CRASH_JOBS_MAX];      /* a pidfd of each job's last worker */
 	uint64_t started, collected;
-	const char *collected_image;    /* to remove; or NULL */
+	const char *collected_image;    /* to remove; or nullptr */
 	struct point_worker {
 		const struct workspace *workspace;
 		pid_t pid;
@@ -48,7 +48,7 @@ static void remove_collected_image(struct workers *all)
 {
 	if (all->collected_image)
 		scratch_remove_tree(all->collected_image);
-	all->collected_image = NULL;
+	all->collected_image = nullptr;
 }
 
 static void work(void *worker)
@@ -101,7 +101,7 @@ const struct point_states *workers_collect(struct workers *all)
 
 	remove_collected_image(all);
 	if (all->collected == all->started)
-		return NULL;
+		return nullptr;
 	children_await_worker(w->pid);
 	all->collected++;
 	all->collected_image = states_image(&w->states.point);

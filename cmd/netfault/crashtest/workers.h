@@ -10,7 +10,7 @@ bool workers_are_full(const struct workers *);
 void workers_start(struct workers *, const struct program_point *);
 /* Waits until no worker is running.  Their results stay to be collected. */
 void workers_await_all(struct workers *);
-/* Waits for the oldest worker, or returns NULL if there is none.  The next call here ends the result, and removes its image. */
+/* Waits for the oldest worker, or returns nullptr if there is none.  The next call here ends the result, and removes its image. */
 const struct point_states *workers_collect(struct workers *);
 void workers_free(struct workers *);
 

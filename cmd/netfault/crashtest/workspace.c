@@ -48,7 +48,7 @@ void workspace_reset(const struct workspace *w)
 {
 	workspace_empty_live();
 	scratch_fresh("live/" IMAGE_JOURNAL);
-	workspace_copy(w->initial_files, w->live_files, NULL);
+	workspace_copy(w->initial_files, w->live_files, nullptr);
 }
 
 /* --- Logs --- */
@@ -62,7 +62,7 @@ void workspace_quote(struct buf *b, const char *prefix, const char *log)
 
 	(void)!pread(fd, tail, TAIL_BYTES, size > TAIL_BYTES ? size - TAIL_BYTES : 0);
 	close(fd);
-	for (char *next = strtok_r(tail, "\n", &rest); next; next = strtok_r(NULL, "\n", &rest))
+	for (char *next = strtok_r(tail, "\n", &rest); next; next = strtok_r(nullptr, "\n", &rest))
 		line[count++ % QUOTED_LINES] = next;
 	for (size_t i = count - earlier(count, QUOTED_LINES); i < count; i++) {
 		buf_puts(b, prefix);
@@ -80,7 +80,7 @@ static bool has_simtime_failed(int status, const char *quoted)
 
 void workspace_refuse(const char *what, int status, const char *when, const char *log)
 {
-	struct buf quoted = { 0 };
+	struct buf quoted = {};
 	bool is_system;
 
 	workspace_quote(&quoted, "  ", log);
@@ -153,5 +153,5 @@ void workspace_set_up(struct workspace *w)
 	workspace_reset(w);
 	run_setup(w);
 	scratch_remove_tree(w->initial_files);
-	workspace_copy(w->live_files, w->initial_files, NULL);
+	workspace_copy(w->live_files, w->initial_files, nullptr);
 }

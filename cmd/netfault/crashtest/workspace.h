@@ -20,7 +20,7 @@ struct workspace {
 	uint64_t start_ns, deadline_ns; /* monotonic */
 	uint64_t check_ns_max;
 	const char *live, *live_files;
-	const char *temporary;          /* the TMPDIR that the test has created; or NULL */
+	const char *temporary;          /* the TMPDIR that the test has created; or nullptr */
 	const char *initial_files;      /* as the setup has left them */
 };
 

@@ -95,7 +95,7 @@ static const struct host_file *choose_file(const struct host_files *all, struct 
 static void write_glob(char glob[FAULT_FILE_BYTES_MAX + 1], const char *name)
 {
 	const bool is_text = json_utf8(name, strlen(name));
-	struct buf b = { 0 };
+	struct buf b = {};
 	const char *start;
 
 	buf_puts(&b, *name == '/' ? "" : "./");

@@ -49,7 +49,7 @@ static struct scan scan_written(const struct host_file *f, uint64_t most)
 {
 	static char bytes[READ_BYTES], zeros[READ_BYTES];
 	const int fd = open(f->path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	struct scan scan = { 0 };
+	struct scan scan = {};
 	ssize_t got;
 
 	if (fd < 0)
@@ -103,7 +103,7 @@ static void add_file(struct host_files *all, const struct walk_entry *e, const c
 
 void host_files_add(struct host_files *all, const char *directory, const char *prefix)
 {
-	struct buf name = { 0 };
+	struct buf name = {};
 	struct walk walk;
 
 	walk_init(&walk, directory, WALK_ONE_DEVICE);

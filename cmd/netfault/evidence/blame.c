@@ -15,26 +15,26 @@ enum { FULL_BYTES = 1 << 20, TIGHT_BYTES = 512 << 20, TEXT_BYTES = 160, SHELL_SI
 enum { REFUSALS_MAX = 64, REFUSALS_SHOWN = 3 };
 
 /* Some phrases lack their first letter, which is in lower case in some languages. */
-static const char *const no_space[] = { "o space left on device", "isk quota exceeded", "disk is full", "ENOSPC", NULL };
-static const char *const too_large[] = { "ile too large", "ile size limit exceeded", "EFBIG", NULL };
+static const char *const no_space[] = { "o space left on device", "isk quota exceeded", "disk is full", "ENOSPC", nullptr };
+static const char *const too_large[] = { "ile too large", "ile size limit exceeded", "EFBIG", nullptr };
 static const char *const no_memory[] = {
 	"annot allocate memory", "ut of memory", ": Out of space", "emory exhausted", "MemoryError", "bad_alloc",
 	"memory allocation of ", "nsufficient memory", "failed to map segment", "start new thread",
 	"pthread_create failed", "uv_thread_create", "Sanitizer failed to allocate",
 	"not reserve enough space", "not allocate metaspace", "not allocate compressed class space",    /* Java */
-	"reserve page summary memory", "reserve virtual memory", NULL,                                  /* Go, V8 */
+	"reserve page summary memory", "reserve virtual memory", nullptr,                               /* Go, V8 */
 };
 /* These also occur in ordinary logs, so they count only in the error with which a process exits. */
 static const char *const maybe_no_memory[] = {
-	"not allocate", "to allocate", "no memory", "emory allocation", "ENOMEM", "pthread_create", NULL,
+	"not allocate", "to allocate", "no memory", "emory allocation", "ENOMEM", "pthread_create", nullptr,
 };
-static const char *const no_files[] = { "oo many open files", "No file descriptors", "EMFILE", NULL };
+static const char *const no_files[] = { "oo many open files", "No file descriptors", "EMFILE", nullptr };
 static const char *const no_processes[] = {
 	"annot fork", "esource temporarily unavailable", "start new thread", "pthread_create", "new OS thread",
-	"native thread", NULL,
+	"native thread", nullptr,
 };
-static const char *const no_time[] = { "CPU time limit exceeded", NULL };
-static const char *const not_yet_valid[] = { "not yet valid", "not valid yet", "NotYetValid", "NotValidYet", NULL };
+static const char *const no_time[] = { "CPU time limit exceeded", nullptr };
+static const char *const not_yet_valid[] = { "not yet valid", "not valid yet", "NotYetValid", "NotValidYet", nullptr };
 
 static const struct limit {
 	int resource;
@@ -88,7 +88,7 @@ void blame_open(const struct net_options *o)
 			limit.rlim_cur = RLIM_INFINITY;         /* root is exempt */
 		evidence.value[i] = limit.rlim_cur < limits[i].usual ? limit.rlim_cur : RLIM_INFINITY;
 	}
-	if (!sigaction(SIGXFSZ, NULL, &old) && old.sa_handler != SIG_IGN)
+	if (!sigaction(SIGXFSZ, nullptr, &old) && old.sa_handler != SIG_IGN)
 		signal(SIGXFSZ, do_nothing);
 }
 
@@ -154,7 +154,7 @@ static bool is_silent(const struct limit *l)
 }
 
 /*
- * Returns the limit that probably explains a crash, or NULL.  A failed exec, and a runtime that cannot create its
+ * Returns the limit that probably explains a crash, or nullptr.  A failed exec, and a runtime that cannot create its
  * threads, crash at the start.  A program that does not check malloc crashes when it has grown close to the limit.
  */
 static const struct limit *limit_causing_crash(bool at_start)
@@ -171,7 +171,7 @@ static const struct limit *limit_causing_crash(bool at_start)
 		if (is_silent(l) && (close || (tight && at_start)))
 			return l;
 	}
-	return NULL;
+	return nullptr;
 }
 
 void blame_exit(int status, const char *error, bool at_start)
@@ -221,7 +221,7 @@ const char *blame_limits(void)
 	return text;
 }
 
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 static void add_hint(struct failure *f, const char *fmt, ...)
 {
 	const size_t len = strlen(f->hint);

@@ -18,7 +18,7 @@ static const char *const errors[] = {
 	"^[A-Za-z0-9_.]*(Error|Exception)( \\[.*])?: ", "^ *[|] [A-Za-z0-9_.]*Error: ", /* Node.js, Python */
 	":[0-9]+:in .* [(].*[)]$", ": .* [(][A-Z].*Error[)]$", ":[0-9]+: syntax error", /* Ruby */
 	": Assertion `.*' failed[.]$", "^Assertion failed: ", "^  what[(][)]:  ",       /* C, C++ */
-	"^SUMMARY: [^U].*Sanitizer: ", ":[0-9]+: runtime error: ", NULL,
+	"^SUMMARY: [^U].*Sanitizer: ", ":[0-9]+: runtime error: ", nullptr,
 };
 
 static const char *const frames[] = {
@@ -28,11 +28,11 @@ static const char *const frames[] = {
 	"^\\[signal ", "^runtime stack:$", "^[.]{3}.*elided[.]{3}$", "^exit status [0-9]+$",
 	"^note: ", "^stack backtrace:$",                                                /* Rust */
 	"^Node[.]js v", "^[(]Use `node ", "^Shadow byte", "Sanitizer: reported ", "^SUMMARY: Undefined",
-	"^Caused by:$", "^(Current )?[Tt]hread 0x", "^Python runtime state: ", "^Extension modules: ", NULL,
+	"^Caused by:$", "^(Current )?[Tt]hread 0x", "^Python runtime state: ", "^Extension modules: ", nullptr,
 };
 
 /* These errors result from an earlier one: in Python's daemon threads, and in Rust's join or lock. */
-static const char *const sequels[] = { ": _enter_buffered_busy: ", "`Err` value: (Any [{]|PoisonError)", NULL };
+static const char *const sequels[] = { ": _enter_buffered_busy: ", "`Err` value: (Any [{]|PoisonError)", nullptr };
 
 /* A frame of Go, Java or Node.js, and one that belongs to the language's runtime. */
 static const char source_frame[] = "^[ \t].*[.](go|java|kt|scala|m?js|ts):[0-9]";
@@ -50,14 +50,14 @@ static const char *const severe_levels[] = {
 	LEVEL("ERROR|ERRO?|FATAL?|FTL|PANIC|CRITICAL|CRIT|SEVERE|EMERG", "[Ee]rror|[Ff]atal|panic|crit|critical|emerg|alert"),
 	"^[EF][0-9]{4,8} [0-9]", "^[-0-9:. ]* [EC] [|] ", "\"s\":\"[EF]\"",             /* glog, capnslog, MongoDB */
 	"^[{]\"level\":[56]0[,}]",                                                      /* pino */
-	"^[ \t]*([^ ]+: |==> )?([Ee]rror|[Ff]atal)[: ]", "^([ \t]+|==> )([Cc]annot|[Cc]ould not|[Ff]ailed to|[Uu]nable to) ", NULL,
+	"^[ \t]*([^ ]+: |==> )?([Ee]rror|[Ff]atal)[: ]", "^([ \t]+|==> )([Cc]annot|[Cc]ould not|[Ff]ailed to|[Uu]nable to) ", nullptr,
 };
 
 static const char *const routine_levels[] = {
 	LEVEL("TRACE|DEBUG?|DBG|INFO?|NOTICE|LOG|HINT|DETAIL|WARNING|WARN|WRN", "trace|debug|[Ii]nfo|notice|Note|System|warn|[Ww]arning"),
 	"^[IW][0-9]{4,8} [0-9]", "^[-0-9:. ]* [DINW] [|] ", "\"s\":\"[IW]\"", "^[{]\"level\":[1-4]0[,}]",
 	/* PostgreSQL adds context to an error, and rejects its clients before it exits. */
-	" (CONTEXT|STATEMENT):  ", " FATAL:  (the database system is |terminating connection )", NULL,
+	" (CONTEXT|STATEMENT):  ", " FATAL:  (the database system is |terminating connection )", nullptr,
 };
 
 /* Such a line may be indented, but is not part of a stack trace. */
@@ -85,8 +85,8 @@ static enum line_kind kind_of(const char *line)
 /* zap ends a line with this field, which is longer than all others. */
 static void drop_stack_trace(char *line)
 {
-	char *message = *line == '{' ? strstr(line, "\"msg\":") : NULL;
-	char *field = message ? strstr(message, ",\"stacktrace\":") : NULL;
+	char *message = *line == '{' ? strstr(line, "\"msg\":") : nullptr;
+	char *field = message ? strstr(message, ",\"stacktrace\":") : nullptr;
 
 	if (field)
 		memcpy(field, "}", sizeof("}"));

@@ -13,13 +13,13 @@
 /* One name of the results, with all below it. */
 struct entry {
 	const char *name;
-	const char *from;               /* the directory that has it; NULL: it has not been written */
+	const char *from;               /* the directory that has it; nullptr: it has not been written */
 	struct listing tree;            /* starts with `name`, which without `from` is a directory if more follows */
 };
 
 static struct {
-	char *directory;                /* NULL: closed */
-	char *stage;                    /* or NULL */
+	char *directory;                /* nullptr: closed */
+	char *stage;                    /* or nullptr */
 	bool recorded;
 	int ledger;                     /* open and locked while the directory changes; otherwise -1 */
 	struct owner owner;
@@ -303,15 +303,15 @@ static char *claim_logs(struct entry *e)
 
 char *keep_log(void)
 {
-	struct entry e = entry_of(NULL, "log");
+	struct entry e = entry_of(nullptr, "log");
 
 	return claim_logs(&e);
 }
 
 char *keep_node_logs(const struct net_options *o)
 {
-	struct entry e = entry_of(NULL, "node-logs");
-	struct buf path = { 0 };
+	struct entry e = entry_of(nullptr, "node-logs");
+	struct buf path = {};
 
 	for (size_t i = 0; i < o->topology.nodes + o->topology.clients; i++) {
 		path.len = 0;
@@ -324,7 +324,7 @@ char *keep_node_logs(const struct net_options *o)
 
 char *keep_write(const char *name, const struct buf *contents, bool *written)
 {
-	struct entry e = entry_of(NULL, name);
+	struct entry e = entry_of(nullptr, name);
 	const struct keep_name chosen = claim(&e, false);
 
 	*written &= path_write(keep.directory, chosen.s, contents->at, contents->len);
@@ -363,7 +363,7 @@ const char *keep_stage(void)
 	char *stage;
 
 	if (!make_directories(keep.directory) || !lock() || !remove_stale_results())
-		return NULL;
+		return nullptr;
 	stage = path_of(keep.directory, ".netfault-XXXXXX");
 	keep.stage = mkdtemp(stage);
 	if (!keep.stage)
@@ -425,14 +425,14 @@ bool keep_publish(void)
 	struct listing names = { .count = 0 };
 	bool moved = true;
 
-	listing_add_entries(&names, keep.stage, NULL);
+	listing_add_entries(&names, keep.stage, nullptr);
 	for (size_t i = 0; i < names.count; i++)
 		moved &= move_entry(names.path[i]);
 	listing_release(&names);
 	if (moved)
 		scratch_remove_tree(keep.stage);
 	free(keep.stage);
-	keep.stage = NULL;
+	keep.stage = nullptr;
 	unlock();
 	return moved;
 }

@@ -45,7 +45,7 @@ char *keep_node_logs(const struct net_options *);
 
 /* --- The other results --- */
 
-/* Creates the directory, removes an earlier run's report, and returns the empty stage; or NULL with errno set. */
+/* Creates the directory, removes an earlier run's report, and returns the empty stage; or nullptr with errno set. */
 const char *keep_stage(void);
 /* Moves the stage's entries to the directory.  Returns false after a warning, which names what is left. */
 bool keep_publish(void);

@@ -101,7 +101,7 @@ static int open_named(const char *path)
 
 int ledger_open(const char *directory)
 {
-	struct buf path = { 0 };
+	struct buf path = {};
 	int fd, why, number = 0;
 
 	do {
@@ -176,7 +176,7 @@ static bool matches(const char *directory, const char *mark, const char *path)
 
 bool ledger_read(int fd, const char *directory, struct listing *owned, struct listing *edited)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 	char *rest;
 	bool written;
 
@@ -212,7 +212,7 @@ bool ledger_clear(int fd)
 
 bool ledger_add(int fd, const char *mark, const char *path)
 {
-	struct buf line = { 0 };
+	struct buf line = {};
 	bool written;
 
 	buf_printf(&line, "%s ", mark);

@@ -11,7 +11,7 @@ struct listing {
 };
 
 void listing_add(struct listing *, const char *path);
-/* Adds the sorted entries of ROOT/DIRECTORY as DIRECTORY/NAME, or those of `root` if `directory` is NULL. */
+/* Adds the sorted entries of ROOT/DIRECTORY as DIRECTORY/NAME, or those of `root` if `directory` is nullptr. */
 void listing_add_entries(struct listing *, const char *root, const char *directory);
 /* Adds `path` and all below it, each directory before its entries.  Follows no symbolic link. */
 void listing_add_tree(struct listing *, const char *root, const char *path);

@@ -40,13 +40,13 @@ static bool is_among(const char *const *patterns, const char *path)
 
 static bool is_report(const char *path)
 {
-	return is_among((const char *[]){ "index.html", "player.html", "why.svg", "picture.svg", "crash-point.svg", NULL }, path);
+	return is_among((const char *[]){ "index.html", "player.html", "why.svg", "picture.svg", "crash-point.svg", nullptr }, path);
 }
 
 /* True if the report's command reads the file. */
 static bool is_source(const char *path)
 {
-	return is_among((const char *[]){ "input", "plan", "plan.[1-9]*", "regression-plan", NULL }, path);
+	return is_among((const char *[]){ "input", "plan", "plan.[1-9]*", "regression-plan", nullptr }, path);
 }
 
 /* True if the path is below the directory of one of this run's nodes or clients. */
@@ -117,7 +117,7 @@ static bool adopt(struct owner *w, bool has_ledger)
 	for (size_t i = 0; i < w->edited.count; i++)
 		listing_add(&listed, w->edited.path[i]);
 	listing_sort(&listed);
-	run_ns = unmarked_find(w->directory, has_ledger ? &listed : NULL, &found, &w->edited);
+	run_ns = unmarked_find(w->directory, has_ledger ? &listed : nullptr, &found, &w->edited);
 	if (run_ns)
 		w->unmarked_ns = run_ns;
 	/* A file that the command needs may be the user's although an earlier command has used it too. */

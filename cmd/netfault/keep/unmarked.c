@@ -25,9 +25,9 @@ enum where { FIRST_LINE, ANY_LINE, EACH_LINE, LAST_LINE };
 
 struct run {
 	const char *directory;
-	const struct listing *listed;   /* the paths of later runs, or NULL */
+	const struct listing *listed;   /* the paths of later runs, or nullptr */
 	bool has_trace;
-	const char *page;               /* the name of its index.html, or NULL */
+	const char *page;               /* the name of its index.html, or nullptr */
 	int64_t at_ns;
 	int64_t last_ns;                /* when its page or its last log was written */
 	struct listing *owned;
@@ -46,9 +46,9 @@ static int64_t time_ns(const char *directory, const char *path)
 /* True if those lines of a regular file match the pattern. */
 static bool has(const char *directory, const char *path, enum where where, const char *pattern)
 {
-	char *whole = path_of(directory, path), *line = NULL;
+	char *whole = path_of(directory, path), *line = nullptr;
 	struct stat st;
-	FILE *file = !stat(whole, &st) && S_ISREG(st.st_mode) ? fopen(whole, "re") : NULL;
+	FILE *file = !stat(whole, &st) && S_ISREG(st.st_mode) ? fopen(whole, "re") : nullptr;
 	bool matched = where == EACH_LINE;
 	size_t room = 0;
 
@@ -164,7 +164,7 @@ static bool is_page(const struct run *r, const char *name)
 /* True if a line of the page has the name between these two patterns. */
 static bool is_in_page(const struct run *r, const char *before, const char *name, const char *after)
 {
-	struct buf pattern = { 0 };
+	struct buf pattern = {};
 	bool found;
 
 	buf_printf(&pattern, "%s%s%s%c", before, name, after, '\0');
@@ -214,7 +214,7 @@ static const char *plain_name(const char *name)
 /* The page's command names the user's own plan too, if the run has read that. */
 static bool is_written_plan(const struct run *r, const char *name)
 {
-	struct buf given = { 0 };
+	struct buf given = {};
 	bool written;
 
 	/* A search writes its plan just before its last run. */
@@ -304,7 +304,7 @@ static void find_data(const struct run *r, const char *log, const char *suffix)
 {
 	const char *node = log + strlen("node-logs/");
 	struct listing tree = { .count = 0 };
-	struct buf name = { 0 };
+	struct buf name = {};
 	struct stat st;
 
 	buf_printf(&name, "%.*s%s%c", (int)(strlen(node) - strlen(".log")), node, suffix, '\0');
@@ -342,7 +342,7 @@ static void find_files(struct run *r, const struct listing *all_logs, struct lis
 		find_data(r, logs.path[i], ".raft");
 		find_data(r, logs.path[i], ".paxos");
 	}
-	listing_add_entries(&names, r->directory, NULL);
+	listing_add_entries(&names, r->directory, nullptr);
 	for (size_t i = 0; i < names.count; i++)
 		if (is_own_file(r, names.path[i]))
 			listing_add(r->owned, names.path[i]);

@@ -16,7 +16,7 @@
 
 /*
  * Returns the time at which such a run was copied to the directory, or 0 if there is none.  `listed` has the sorted paths
- * of the ledger, and is NULL without a ledger.
+ * of the ledger, and is nullptr without a ledger.
  *
  * Adds to `owned` the files that netfault wrote for that run, and those in directories with the name of one of its nodes.
  * Adds to `edited` the files that have the name of one of the run's records, but may have other contents.

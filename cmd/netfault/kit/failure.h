@@ -58,14 +58,14 @@ void failure_init(void);
 /* Keeps the options, for the names of nodes and clients that failure_narrow ignores. */
 void failure_set_options(const struct net_options *);
 
-/* Sets the run's clock, which dates failures and log lines. NULL removes it; failure_now then returns 0. */
+/* Sets the run's clock, which dates failures and log lines. nullptr removes it; failure_now then returns 0. */
 void failure_clock(const uint64_t *now_ns);
 uint64_t failure_now(void);
 
 /*
  * Like warn, and records the failure. Its kind is `fmt` plus `subject` without digits, so n1 and n2 count as the same.
  */
-__attribute__((format(printf, 3, 4)))
+[[gnu::format(printf, 3, 4)]]
 void failure_warn(enum failure_source, const char *subject, const char *fmt, ...);
 
 /* A search repeats such a row if the run passes. */
@@ -92,7 +92,7 @@ struct quote {
 struct quote *failure_quote(const char *name);
 /* Returns its text. */
 const char *failure_error(const char *name);
-/* Like failure_warn, for a status of waitpid. `name` is a node, a client or NULL. `suffix` follows the message. */
+/* Like failure_warn, for a status of waitpid. `name` is a node, a client or nullptr. `suffix` follows the message. */
 void failure_warn_exit(enum failure_source, const char *name, const char *label, int status, const char *suffix);
 
 /* Adds the signature (signature.h) of `reason` to the kind of the recorded failure. */

@@ -9,15 +9,15 @@
 int message_parse(struct wire_line *, const char *text, size_t len);
 
 /*
- * Returns the value of "type" if that field directly follows dest, as it usually does, else NULL. dest_end is the end
- * of dest, or NULL if dest is not a slice of the line.
+ * Returns the value of "type" if that field directly follows dest, as it usually does, else nullptr. dest_end is the end
+ * of dest, or nullptr if dest is not a slice of the line.
  */
 static inline const char *message_type_at(const char *line, size_t len, const char *dest_end)
 {
 	static const char before[] = "\",\"body\":{\"type\":\"";
 
 	if (!dest_end || (size_t)(line + len - dest_end) <= strlen(before) || memcmp(dest_end, before, strlen(before)) != 0)
-		return NULL;
+		return nullptr;
 	return dest_end + strlen(before);
 }
 

@@ -32,7 +32,7 @@ struct names_entry {
 enum { STEM_BYTES_MIN = 4, STEM_DIGITS_MAX = 4, STEM_NUMBERS = 10000 };
 
 struct names_stem {
-	void *owner;                    /* NULL: nothing is remembered */
+	void *owner;                    /* nullptr: nothing is remembered */
 	size_t len;
 	char text[WIRE_NAME_BYTES_MAX];
 	uint64_t is_owned[STEM_NUMBERS / 64 + 1];
@@ -84,7 +84,7 @@ static void clear_owner(struct names *b, size_t i)
 		b->entry[e->previous - 1].next = e->next;
 	else
 		*chain_of(b, b->owner[i]) = e->next;
-	b->owner[i] = NULL;
+	b->owner[i] = nullptr;
 }
 
 void names_init(struct names *b, uint64_t seed)
@@ -99,7 +99,7 @@ void names_release(struct names *b)
 	free_table(b);
 	free(b->owed);
 	free(b->stem);
-	*b = (struct names){ .entry = NULL };
+	*b = (struct names){ .entry = nullptr };
 }
 
 uint64_t names_hash(uint64_t h, const char *name, size_t len)
@@ -241,7 +241,7 @@ bool names_put(struct names *b, const char *name, size_t len, void *owner)
 	b->used += !b->hash[i];
 	b->owned += !b->owner[i];
 	b->assigned += !b->owner[i];
-	b->stem->owner = NULL;
+	b->stem->owner = nullptr;
 	b->hash[i] = h;
 	clear_owner(b, i);
 	set_owner(b, i, owner);
@@ -253,7 +253,7 @@ bool names_put(struct names *b, const char *name, size_t len, void *owner)
 
 static void lose(struct names *b, size_t i)
 {
-	b->stem->owner = NULL;
+	b->stem->owner = nullptr;
 	clear_owner(b, i);
 	b->entry[i].left = ++b->left;
 	b->owned--;
@@ -268,7 +268,7 @@ static bool is_hex(const char *p, size_t len)
 
 bool names_is_unique(const char *name, size_t len)
 {
-	const char *scope_end = len && *name == '@' ? memchr(name, '/', len) : NULL;
+	const char *scope_end = len && *name == '@' ? memchr(name, '/', len) : nullptr;
 
 	if (scope_end) {
 		len -= (size_t)(scope_end + 1 - name);
@@ -317,8 +317,8 @@ void names_drop(struct names *b, const char *name, size_t len)
 
 	if (!b->hash[i])
 		return;
-	b->stem->owner = NULL;
-	b->owned -= b->owner[i] != NULL;
+	b->stem->owner = nullptr;
+	b->owned -= b->owner[i] != nullptr;
 	clear_owner(b, i);
 	b->entry[i].left = 0;
 }

@@ -14,7 +14,7 @@ enum { NAMES_MAX = 350000, NAMES_LEFT_MAX = 1 << 8 };
 
 struct names {
 	uint32_t *hash;                 /* linear probing; 0 marks an entry that was never used */
-	void **owner;                   /* per entry; NULL: no owner */
+	void **owner;                   /* per entry; nullptr: no owner */
 	struct names_entry *entry;      /* the other fields, kept apart so that scans stay compact */
 	uint32_t *chain;                /* by the hash of an owner: the first of the entries with such owners */
 	struct names_stem *stem;        /* a cache of lookups */
@@ -33,14 +33,14 @@ uint64_t names_hash(uint64_t seed, const char *name, size_t len);
 void names_init(struct names *, uint64_t seed);
 void names_release(struct names *);
 
-/* The owner, or NULL. */
+/* The owner, or nullptr. */
 void *names_find(const struct names *, const char *name, size_t len);
 
 /* True if the name recently lost its owner. */
 bool names_has_left(const struct names *, const char *name, size_t len);
 
 /* Gives the name to the owner. Returns false if the name is empty or too long, or the table is full. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool names_put(struct names *, const char *name, size_t len, void *owner);
 
 /* Removes all names of the owner. Replies to msg_ids below `reach` can still arrive for each of them. */
@@ -54,7 +54,7 @@ bool names_is_unique(const char *name, size_t len);
  * Makes room for an owner that has used up its quota: removes one of its names that was not looked up while the last
  * 65536 names were added. Returns false if it finds none.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool names_drop_idle(struct names *, const void *owner);
 
 /* Removes the name, and does not remember that it had an owner. */

@@ -16,7 +16,7 @@ struct run {
 	bool over;                      /* only the shutdown is left */
 	enum exit_status status;
 	int signal;                     /* real time: netfault dies of it after the shutdown; or 0 */
-	void (*shut_down)(void *owner); /* starts the shutdown; NULL if the loop checks `over` */
+	void (*shut_down)(void *owner); /* starts the shutdown; nullptr if the loop checks `over` */
 	void *owner;
 };
 
@@ -35,7 +35,7 @@ void run_end(struct run *);
 void run_stop(struct run *, enum exit_status);
 
 /* Like warn, but prints nothing if the run is quiet. */
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 void run_warn(const struct run *, const char *fmt, ...);
 /* Calls failure_warn_untested, unless the run is quiet. */
 void run_warn_untested(const struct run *, const char *text);

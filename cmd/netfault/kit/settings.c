@@ -15,7 +15,7 @@ bool net_is_member(const struct net_options *o, const char *name)
 {
 	size_t len = strlen(name);
 
-	for (const char *list = o->topology.members; list; list = strchr(list, ','), list += list != NULL)
+	for (const char *list = o->topology.members; list; list = strchr(list, ','), list += list != nullptr)
 		if (!strncmp(list, name, len) && (!list[len] || list[len] == ','))
 			return true;
 	return !o->topology.members;
@@ -35,7 +35,7 @@ void net_wrong_order(const struct net_place *p, const char *why)
 
 char *net_fill_in(const char *word, const char *placeholder, const char *name)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 	const char *hole;
 
 	for (; (hole = strstr(word, placeholder)); word = hole + strlen(placeholder)) {
@@ -49,7 +49,7 @@ char *net_fill_in(const char *word, const char *placeholder, const char *name)
 
 char **net_argv(const struct net_options *o, const struct net_node *node)
 {
-	const char *shell[] = { "/bin/sh", "-c", node->command, NULL };
+	const char *shell[] = { "/bin/sh", "-c", node->command, nullptr };
 	const char *const *words = node->command ? shell : (const char *const *)o->topology.argv;
 	size_t count = 0;
 	char **argv;

@@ -11,7 +11,7 @@
 
 struct net_options;
 
-/* Appends to a string, as far as it has room.  The options name the nodes and clients, and may be NULL. */
+/* Appends to a string, as far as it has room.  The options name the nodes and clients, and may be nullptr. */
 void signature_append(char *to, size_t room, const char *message, const struct net_options *);
 
 #endif

@@ -16,7 +16,7 @@ int helper_thread_start(pthread_t *thread, void *(*run)(void *), void *argument)
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	why = pthread_create(thread, &attributes, run, argument);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	pthread_sigmask(SIG_SETMASK, &before, nullptr);
 	pthread_attr_destroy(&attributes);
 	return why;
 }

@@ -9,10 +9,10 @@
 
 #include <sys/wait.h>
 
-/* Returns the last line of an ended process's stderr that matches the pattern, or NULL. */
+/* Returns the last line of an ended process's stderr that matches the pattern, or nullptr. */
 static const char *last_match(const struct process *p, const char *pattern)
 {
-	const char *found = NULL;
+	const char *found = nullptr;
 
 	for (char *rest = scratch_text("%s", p->pipes.words.last), *line; (line = strsep(&rest, "\n"));)
 		if (pattern_matches(pattern, line))
@@ -30,7 +30,7 @@ const char *bad_input_find(const struct disks *disks, const struct process *p, i
 
 	/* The damage may have hit a script that the node has written. */
 	if (disks->disk[p->index].is_damaged)
-		return NULL;
+		return nullptr;
 	if (fault && (code == SHELL_CANNOT_RUN || code == SHELL_NOT_FOUND))
 		return fault;
 	if (code == SHELL_CANNOT_RUN || code == SHELL_NOT_FOUND)
@@ -40,6 +40,6 @@ const char *bad_input_find(const struct disks *disks, const struct process *p, i
 		return missing && strstr(kvload, PHRASE_NO_COMMAND) ? missing : kvload;
 	/* A script can hide the status of a missing command. */
 	if (!missing || (p->end->role == ROUTER_CLIENT && !status))
-		return NULL;
-	return !strcmp(missing, error) || (kvload && strstr(kvload, PHRASE_NO_WRITE)) ? missing : NULL;
+		return nullptr;
+	return !strcmp(missing, error) || (kvload && strstr(kvload, PHRASE_NO_WRITE)) ? missing : nullptr;
 }

@@ -4,7 +4,7 @@
 
 #include "cmd/netfault/lockstep/process/disk.h"
 
-/* Returns the line that names the problem, or NULL.  The process was reaped with this status. */
+/* Returns the line that names the problem, or nullptr.  The process was reaped with this status. */
 const char *bad_input_find(const struct disks *, const struct process *, int status);
 
 #endif

@@ -276,7 +276,7 @@ enum exit_status lockstep_run(const struct net_options *options, const struct in
 		shutdown_kill_all(&l.parties);
 	shutdown_stop_all(&l.parties);
 	readiness_finish(&l.readiness);
-	running = NULL;
+	running = nullptr;
 	close_modules(&l);
 	if (options->trial.account && l.run.status == EXIT_DONE)
 		census_read_history(&l.run);

@@ -166,5 +166,5 @@ void loops_sent(struct loops *l, const struct process *p, struct wire_text line,
 	if (b->messages < BLOCK)
 		return;
 	end_block(l, p);
-	*b = (struct loop_block){ 0 };
+	*b = (struct loop_block){};
 }

@@ -41,7 +41,7 @@ struct loops {
 };
 
 void loops_init(struct loops *, const struct processes *, const struct agenda *);
-/* Returns the hops with which a line counts for the node that receives it.  `from` may be NULL. */
+/* Returns the hops with which a line counts for the node that receives it.  `from` may be nullptr. */
 uint32_t loops_received(struct loops *, const struct router_end *from, const struct router_end *to, struct wire_text line);
 /* Call for each line that a node sends.  It may end the run. */
 void loops_sent(struct loops *, const struct process *, struct wire_text line, uint32_t hops);

@@ -62,7 +62,7 @@ int party_reap(struct party *);
 void party_schedule(struct party *);
 /* Performs the action that is due. */
 void party_due(struct party *);
-/* Runs a turn, and handles its output and an exit.  A NULL line is a wake-up. */
+/* Runs a turn, and handles its output and an exit.  A null line is a wake-up. */
 void party_act(struct party *, const char *line, size_t len);
 /* Routes lines that it has printed. */
 void party_route(struct party *, const char *lines, size_t len);

@@ -46,7 +46,7 @@ static void kill_processes(struct party *p)
 		cluster_node_exited(p->all->cluster, p->process->member, SIGKILL, true);
 		p->process->paused = false;
 		p->turn.kills = true;
-		party_act(p, NULL, 0);
+		party_act(p, nullptr, 0);
 		p->turn.kills = false;
 	}
 	p->process->killed |= runs;
@@ -71,7 +71,7 @@ static void collect_orphans(struct party *p, struct buf *orphans)
 /* The power has stayed on, so the host still finishes the connections that the kill has closed. */
 static void restart_killed(struct party *p)
 {
-	struct buf orphans = { 0 };
+	struct buf orphans = {};
 
 	if (p->process->pid)
 		collect_orphans(p, &orphans);
@@ -164,5 +164,5 @@ const char *party_refuse(struct router_end *e, enum fault_kind kind)
 {
 	const struct party *p = party_of(e);
 
-	return kind == FAULT_ORDER_CRASH && !p->process->pid && p->restart_ns == FAULT_NEVER ? "the node is down" : NULL;
+	return kind == FAULT_ORDER_CRASH && !p->process->pid && p->restart_ns == FAULT_NEVER ? "the node is down" : nullptr;
 }

@@ -100,7 +100,7 @@ void readiness_start(struct readiness *r, struct parties *all)
 static void kill_attempt(struct party *probe)
 {
 	probe->turn.kills = true;
-	if (turn_execute(&probe->turn, NULL, 0))
+	if (turn_execute(&probe->turn, nullptr, 0))
 		party_route(probe, probe->process->pipes.output.at, probe->turn.end);
 	probe->turn.kills = false;
 	party_reap(probe);
@@ -149,7 +149,7 @@ static void quote_logs(struct readiness *r)
 {
 	struct parties *all = r->all;
 	struct failure *f = failure_record();
-	struct buf rows = { 0 };
+	struct buf rows = {};
 
 	remember_log(r);
 	quote_log(&rows, r->probe->end.name, r->log);

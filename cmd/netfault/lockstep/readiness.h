@@ -13,7 +13,7 @@
 
 struct readiness {
 	struct parties *all;
-	struct party *probe;            /* the last party; NULL without --ready */
+	struct party *probe;            /* the last party; nullptr without --ready */
 	bool waiting;                   /* the probe has not succeeded yet */
 	uint64_t limit_ns;              /* the time at which the run gives up */
 	uint64_t timeout_ns, pause_ns;  /* of the next attempt, and after it */

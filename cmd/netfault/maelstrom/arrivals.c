@@ -8,13 +8,13 @@ enum { BURST_ONE_IN = 3 };              /* of the gaps within a block */
 
 static const uint64_t second_millionths = UINT64_C(1000000000000000);  /* nanoseconds times the unit of a rate */
 
-/* Reads N or N-M, and the plus sign that follows. Returns the remaining text, or NULL. */
+/* Reads N or N-M, and the plus sign that follows. Returns the remaining text, or nullptr. */
 static const char *read_range(const char *text, uint64_t *from, uint64_t *to)
 {
-	text = digits_read(text, NULL, from);
+	text = digits_read(text, nullptr, from);
 	*to = *from;
 	if (text && *text == '-')
-		text = digits_read(text + 1, NULL, to);
+		text = digits_read(text + 1, nullptr, to);
 	return text && *text == '+' ? text + 1 : text;
 }
 

@@ -22,7 +22,7 @@ struct arrivals {
 
 	struct fault_stream stream;
 	uint64_t start_ns, rate, block_ns[ARRIVALS_BLOCK];
-	const char *only;               /* the ranges after the current one; NULL after the last operation */
+	const char *only;               /* the ranges after the current one; nullptr after the last operation */
 	uint64_t from, to;
 };
 

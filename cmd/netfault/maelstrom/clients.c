@@ -129,7 +129,7 @@ void maelstrom_send(struct maelstrom *m, struct op *op, bool setup)
 	op->sent_ns = m->now_ns;
 	m->late_ns = least(m->late_ns, m->now_ns + m->options.timeout_ns);
 	op->msg_id++;
-	op->field = op->next = NULL;
+	op->field = op->next = nullptr;
 	buf_printf(&m->out, "{\"src\":\"%s%td\",\"dest\":", client_name, op - m->client + 1);
 	wire_put_string(&m->out, node, strlen(node));
 	buf_printf(&m->out, ",\"body\":{\"type\":\"%s\"", op->kind->f);
@@ -224,7 +224,7 @@ static void complete_without_result(struct maelstrom *m, struct op *op, bool unk
 
 void maelstrom_abandon(struct maelstrom *m, struct op *op)
 {
-	maelstrom_trouble(m, op, NULL, NULL);
+	maelstrom_trouble(m, op, nullptr, nullptr);
 	if (op->in_setup)
 		clear_in_flight(m, op);
 	else
@@ -267,7 +267,7 @@ static void handle_error(struct maelstrom *m, struct op *op, const struct wire_l
 		op->keys_read += op->last;
 	} else {
 		op->refusals += op->last;
-		maelstrom_trouble(m, op, line, NULL);
+		maelstrom_trouble(m, op, line, nullptr);
 	}
 	complete_without_result(m, op, !is_definite(code), op->new_key && code == WIRE_PRECONDITION ? -1 : code);
 	if (op->is_probe && is_result(m, op, code))
@@ -309,7 +309,7 @@ static void handle_setup_reply(struct maelstrom *m, struct op *op, const struct 
 		count_served(m, op, line);
 	} else if (!error || code_of(line) != WIRE_UNAVAILABLE) {
 		op->kind->trouble = TROUBLE_NONE;       /* the verdict quotes this reply */
-		maelstrom_trouble(m, op, line, error ? NULL : wrong_type);
+		maelstrom_trouble(m, op, line, error ? nullptr : wrong_type);
 		maelstrom_unserved(m, op->kind, "%s did not accept the topology", node_of(m, op));
 	}
 	clear_in_flight(m, op);
@@ -319,7 +319,7 @@ static void handle_setup_reply(struct maelstrom *m, struct op *op, const struct 
 /* As in Maelstrom, an invalid reply only leaves the outcome unknown. The run fails if no reply of a type is valid. */
 static void handle_result(struct maelstrom *m, struct op *op, const struct wire_line *line)
 {
-	struct buf completion = { 0 };
+	struct buf completion = {};
 	const char *rule;
 
 	rule = is_ok(op, line->type) ? m->workload->handle_reply(m, op, line, &completion) : wrong_type;

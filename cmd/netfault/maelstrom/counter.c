@@ -46,7 +46,7 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 
 	if (!is_read(op)) {
 		c->sum += op->value;
-		return NULL;
+		return nullptr;
 	}
 	value = maelstrom_result(op, line, "value");
 	if (!wire_i64(&value, &number))
@@ -57,7 +57,7 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 				    (intmax_t)number, (intmax_t)c->down, (intmax_t)c->up);
 	op->value = number;
 	buf_printf(completion, "\"value\":%jd", (intmax_t)number);
-	return NULL;
+	return nullptr;
 }
 
 static void handle_failure(struct maelstrom *m, const struct op *op, bool unknown)
@@ -138,7 +138,7 @@ static void check(struct maelstrom *m, struct buf *why)
 {
 	struct sums sums = possible_sums(m->self);
 	const struct op *first = m->client;
-	struct buf possible = { 0 };
+	struct buf possible = {};
 	bool agree = true;
 
 	put_sums(&possible, &sums);

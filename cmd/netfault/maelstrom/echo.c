@@ -24,7 +24,7 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 		maelstrom_violation(m, "wrong echo", LINES(op->line), "%s replied %s to \"%s\"", node_of(m, op),
 				    SHOWN(echo.json), sent);
 	buf_printf(completion, "\"value\":%.*s", WHOLE(echo.json));
-	return NULL;
+	return nullptr;
 }
 
 /* Maelstrom requires every echo to succeed, but none of its faults can hit a client's request. */

@@ -36,7 +36,7 @@ struct op {
 	uint64_t process, line;         /* in the history; line: the number of the invoke line */
 	uint64_t msg_id, sent_ns;       /* of the last request */
 	struct kind *kind;              /* of the last request */
-	const char *field;              /* the field that the reply may have beside its type and ids; or NULL */
+	const char *field;              /* the field that the reply may have beside its type and ids; or nullptr */
 	uint64_t free_ns;               /* the earliest retry of a setup message or a final read */
 	uint64_t start_ns;              /* the scheduled start, from which latency is measured */
 	const char *f;                  /* in the history; a constant, set by `generate` */
@@ -50,7 +50,7 @@ struct op {
 	/* For the workload's use: */
 	int64_t value, key, from;
 	int step;                       /* the index of the request within the operation */
-	const char *next;               /* the type of the request to send, a constant; NULL while it is in flight */
+	const char *next;               /* the type of the request to send, a constant; nullptr while it is in flight */
 	bool again;                     /* the final reads or the probes continue after a pause */
 	bool new_key;                   /* the key may not exist, so error 22 does not show that it has a value */
 	struct buf invoke;              /* the fields of its history line, such as `"value":3` */
@@ -99,8 +99,8 @@ struct maelstrom {
 struct maelstrom_workload {
 	const char *name;
 	size_t self_bytes;                      /* the size of its state, which starts as zeros */
-	void (*open)(struct maelstrom *), (*close)(struct maelstrom *);         /* each may be NULL */
-	/* Writes m->request for a node's setup message, and returns its type. May be NULL. */
+	void (*open)(struct maelstrom *), (*close)(struct maelstrom *);         /* each may be nullptr */
+	/* Writes m->request for a node's setup message, and returns its type. May be nullptr. */
 	const char *(*write_setup)(struct maelstrom *);
 	/*
 	 * Generates the next operation, or a final read: sets f, its own fields and, unless the value is null,
@@ -109,18 +109,18 @@ struct maelstrom_workload {
 	void (*generate)(struct maelstrom *, struct op *);
 	/*
 	 * Handles a reply of the expected type, such as `read_ok`. Writes the fields of the history's completion line to
-	 * `completion`, unless they are those of `invoke`. Returns NULL, or the rule that an invalid reply breaks,
+	 * `completion`, unless they are those of `invoke`. Returns nullptr, or the rule that an invalid reply breaks,
 	 * which leaves the outcome unknown. Setting op->next and m->request continues with the next step.
 	 */
 	const char *(*handle_reply)(struct maelstrom *, struct op *, const struct wire_line *, struct buf *completion);
-	/* Called when an operation fails or its outcome is unknown. May be NULL. */
+	/* Called when an operation fails or its outcome is unknown. May be nullptr. */
 	void (*handle_failure)(struct maelstrom *, const struct op *, bool unknown);
 	/* Reports a violation with maelstrom_violation, which overrides `why`. */
 	void (*check)(struct maelstrom *, struct buf *why);
-	const struct histogram *(*measure_delay)(struct maelstrom *);   /* fills and returns `delay`; or NULL */
+	const struct histogram *(*measure_delay)(struct maelstrom *);   /* fills and returns `delay`; or nullptr */
 	/*
 	 * For a store, which needs no rest: returns whether the client has a key left for its final reads. A node that
-	 * ignores them causes only a warning. May be NULL.
+	 * ignores them causes only a warning. May be nullptr.
 	 */
 	bool (*has_unread)(const struct maelstrom *, const struct op *);
 	bool last;                      /* each node gets a final read after the rest phase */
@@ -160,17 +160,17 @@ void maelstrom_abandon(struct maelstrom *, struct op *);
 #define LINES(...) ((const uint64_t[MAELSTROM_LINES_MAX]){ __VA_ARGS__ })
 
 /* Records a violation, which ends the run. The first violation is the reason in the verdict. */
-__attribute__((format(printf, 4, 5)))
+[[gnu::format(printf, 4, 5)]]
 void maelstrom_violation(struct maelstrom *, const char *anomaly, const uint64_t *lines, const char *fmt, ...);
 /* Records a warning, unless one of this name exists.  --strict fails a run with a gap. */
 enum warning { WARN_ODDITY, WARN_GAP };
-__attribute__((format(printf, 4, 5)))
+[[gnu::format(printf, 4, 5)]]
 void maelstrom_warn(struct maelstrom *, enum warning, const char *name, const char *fmt, ...);
 
-/* Remembers why a request did not succeed. `reply` is NULL after a timeout, and `rule` unless the reply is invalid. */
+/* Remembers why a request did not succeed. `reply` is nullptr after a timeout, and `rule` unless the reply is invalid. */
 void maelstrom_trouble(struct maelstrom *, const struct op *, const struct wire_line *reply, const char *rule);
 /* Records a violation whose sentence ends with the remembered trouble of this kind of request. */
-__attribute__((format(printf, 3, 4)))
+[[gnu::format(printf, 3, 4)]]
 void maelstrom_unserved(struct maelstrom *, const struct kind *, const char *fmt, ...);
 
 /* Returns a field of the body, of kind WIRE_ABSENT if it is missing. */

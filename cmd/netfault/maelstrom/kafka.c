@@ -57,14 +57,14 @@ static struct place *place_in(struct reader *r, struct wire_text log)
 	uint64_t number;
 
 	if (!wire_take_u64(&name, &number) || !wire_walk_ended(&name))
-		return NULL;
+		return nullptr;
 	/* In a final read, each log's index is its number. */
 	if (number < r->places && r->place[number].log == (int64_t)number)
 		return &r->place[number];
 	for (size_t i = 0; i < r->places; i++)
 		if (r->place[i].log == (int64_t)number)
 			return &r->place[i];
-	return NULL;
+	return nullptr;
 }
 
 /* --- Operations --- */
@@ -174,7 +174,7 @@ static const char *handle_send(struct maelstrom *m, struct op *op, const struct 
 	kafka_place(m, op, op->key, kafka_find(m->self, op->key, (uint64_t)op->value), offset);
 	buf_printf(completion, "\"value\":[[\"send\",\"%jd\",[%jd,%jd]]]", (intmax_t)op->key, (intmax_t)offset,
 		   (intmax_t)op->value);
-	return NULL;
+	return nullptr;
 }
 
 /* Starts iterating over a map in a reply. Go writes an empty map as null. */
@@ -208,7 +208,7 @@ static const char *handle_assign(struct maelstrom *m, struct op *op, const struc
 	}
 	for (size_t i = 0; i < r->places; i++)
 		k->chances += k->log[r->place[i].log].has_commit;
-	return NULL;
+	return nullptr;
 }
 
 static bool parse_pairs(struct maelstrom *m, const struct op *op, struct place *place, struct wire_text list)
@@ -274,7 +274,7 @@ static const char *handle_poll(struct maelstrom *m, struct op *op, const struct 
 	}
 	buf_printf(&op->invoke, "%.*s]]", WHOLE(msgs.json));
 	continue_poll(m, op);
-	return NULL;
+	return nullptr;
 }
 
 static bool is_committing(const struct op *op)
@@ -298,7 +298,7 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 		return *op->f == 'a' ? handle_assign(m, op, line) : handle_poll(m, op, line);
 	for (size_t i = 0; i < r->places; i++)
 		k->log[r->place[i].log].has_commit |= r->place[i].moved && r->place[i].next - 1 > 1;
-	return NULL;
+	return nullptr;
 }
 
 /* After an unknown outcome the client is a new process, which has no logs. After a failed assign, it polls from 0. */

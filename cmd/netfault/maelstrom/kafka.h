@@ -44,7 +44,7 @@ struct kafka {
 /* Add a log, or a message for the operation's log, and return its number. As in Maelstrom, messages start at 1. */
 int64_t kafka_log(struct kafka *);
 int64_t kafka_message(struct maelstrom *, const struct op *);
-/* Returns NULL if no client has sent the value to the log. */
+/* Returns nullptr if no client has sent the value to the log. */
 struct stream_message *kafka_find(const struct kafka *, int64_t log, uint64_t value);
 
 /* Records the offset at which a send or a poll has shown a message. */

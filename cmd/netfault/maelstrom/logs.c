@@ -31,7 +31,7 @@ struct stream_message *kafka_find(const struct kafka *k, int64_t log, uint64_t v
 	const struct stream *s = &k->log[log].stream;
 	size_t i = LOWER_BOUND(s->message, 0, s->messages, value, value);
 
-	return i < s->messages && s->message[i].value == value ? &s->message[i] : NULL;
+	return i < s->messages && s->message[i].value == value ? &s->message[i] : nullptr;
 }
 
 void kafka_place(struct maelstrom *m, const struct op *op, int64_t log, struct stream_message *message, int64_t offset)
@@ -61,7 +61,7 @@ void kafka_read(struct maelstrom *m, const struct op *op, struct place *place, i
 {
 	struct kafka *k = m->self;
 	uint64_t number;
-	struct stream_message *message = wire_u64(value, &number) ? kafka_find(k, place->log, number) : NULL;
+	struct stream_message *message = wire_u64(value, &number) ? kafka_find(k, place->log, number) : nullptr;
 
 	if (move_reader(k, op, place->log, place->next, offset) == STREAM_WENT_BACK)
 		maelstrom_violation(m, stream_anomaly(STREAM_WENT_BACK), LINES(op->line),

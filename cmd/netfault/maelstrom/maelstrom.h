@@ -55,7 +55,7 @@ struct maelstrom_options {
 	uint64_t level;                 /* enum judge_level, for transactions */
 	uint64_t mix[MIX_KINDS];        /* the weights of the operations of lin-kv */
 	struct maelstrom_limits limits;
-	const char *only;               /* the numbers of the operations to send, as 1-3+7, up to a comma; NULL: all */
+	const char *only;               /* the numbers of the operations to send, as 1-3+7, up to a comma; nullptr: all */
 	bool timed;                     /* the settings give the length of the load phase */
 	bool chained;                   /* unless `timed`, the load phase lasts until maelstrom_recovered */
 	bool strict;                    /* there is a probe phase */
@@ -115,7 +115,7 @@ enum { MAELSTROM_LINES_MAX = 8 };
 
 /* The evidence for MAELSTROM_NO. */
 struct maelstrom_finding {
-	const char *anomaly;            /* a constant, such as "lost message"; NULL for any other verdict */
+	const char *anomaly;            /* a constant, such as "lost message"; nullptr for any other verdict */
 	char check[256];                /* the name of the failed check, by which shrinking compares failures */
 	uint64_t ns;                    /* when the contradiction was complete, on the clock of the history */
 	uint64_t line[MAELSTROM_LINES_MAX];     /* the history's invoke lines, from 1; the last shows the anomaly */
@@ -128,7 +128,7 @@ struct maelstrom_results {
 	double availability;            /* fraction of operations that succeeded or failed on the data */
 	double messages;                /* per operation */
 	const struct histogram *latency;        /* from an operation's scheduled start to its reply */
-	/* Until an acknowledged element was visible on all nodes, as far as the reads show; NULL: not measured. */
+	/* Until an acknowledged element was visible on all nodes, as far as the reads show; nullptr: not measured. */
 	const struct histogram *delay;
 	/* maelstrom_check completes these: */
 	const struct maelstrom_finding *finding;

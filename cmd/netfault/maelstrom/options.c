@@ -26,7 +26,7 @@ const char *maelstrom_workload_name(const struct maelstrom_workload *w)
 
 static const struct maelstrom_workload *find(const struct opt_state *o, const char *name)
 {
-	const char *names[WORKLOADS + 1] = { NULL };
+	const char *names[WORKLOADS + 1] = { nullptr };
 
 	for (int i = 0; i < WORKLOADS; i++)
 		names[i] = workloads[i]->name;
@@ -37,7 +37,7 @@ static const struct maelstrom_workload *find(const struct opt_state *o, const ch
 
 static uint64_t topology(const struct opt_state *o, uint64_t min, uint64_t max)
 {
-	static const char *const topologies[] = { "grid", "line", "total", "tree2", "tree3", "tree4", NULL };
+	static const char *const topologies[] = { "grid", "line", "total", "tree2", "tree3", "tree4", nullptr };
 
 	(void)min;
 	(void)max;
@@ -84,7 +84,7 @@ static void parse_mix(struct maelstrom_options *w, const char *given, const char
 	if (w->workload != &maelstrom_lin_kv)
 		die_usage("%s: only lin-kv has this setting", given);
 	memset(w->mix, 0, sizeof(w->mix));
-	for (; part; part = *rest && mix_kind(*rest) < MIX_KINDS ? strsep(rest, ",") : NULL) {
+	for (; part; part = *rest && mix_kind(*rest) < MIX_KINDS ? strsep(rest, ",") : nullptr) {
 		const char *weight = strchr(part, '=');
 		const struct opt_state number = { .given = given, .argument = weight ? weight + 1 : "1" };
 
@@ -111,8 +111,8 @@ static const struct setting {
 	{ "rest", AT(rest_ns), duration_option, 0, 24 * HOUR },
 	{ "timeout", AT(timeout_ns), duration_option, 1000000, HOUR },
 	{ "ops", AT(ops), opt_number, 1, UINT32_MAX },
-	{ "only", 0, NULL, 0, 0 },
-	{ "mix", AT(mix), NULL, 0, 0 },
+	{ "only", 0, nullptr, 0, 0 },
+	{ "mix", AT(mix), nullptr, 0, 0 },
 	{ "keys", AT(keys), opt_number, 1, 100000 },
 	{ "txn-ops", AT(txn_ops), opt_number, 1, 64 },
 	{ "topology", AT(topology), topology, 0, 0 },
@@ -128,7 +128,7 @@ enum { SETTINGS = sizeof(settings) / sizeof(*settings) };
 static void parse_setting(struct maelstrom_options *w, const struct opt_state *o, const char *original, char *text,
 			  char **rest)
 {
-	const char *names[SETTINGS + 1] = { NULL };
+	const char *names[SETTINGS + 1] = { nullptr };
 	char *value = strchr(text, '='), given[64];
 	const struct setting *s;
 

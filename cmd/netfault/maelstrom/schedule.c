@@ -126,7 +126,7 @@ static bool load_is_over(const struct maelstrom *m)
 }
 
 /*
- * Returns an idle client whose node has accepted the setup, or NULL if there is none. The arrival selects a node
+ * Returns an idle client whose node has accepted the setup, or nullptr if there is none. The arrival selects a node
  * and one of its clients. The other clients of that node come next, and then those of the other nodes.
  */
 static struct op *idle_client(const struct maelstrom *m)
@@ -140,7 +140,7 @@ static struct op *idle_client(const struct maelstrom *m)
 		if (!m->client[client].in_flight && m->client[node].set_up)
 			return &m->client[client];
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* An operation that `only` leaves out is still generated, so that the later ones keep their keys and values. */
@@ -151,7 +151,7 @@ static void leave_out(struct maelstrom *m, struct op *op)
 	m->workload->generate(m, op);
 	if (m->workload->handle_failure)
 		m->workload->handle_failure(m, op, false);
-	op->next = NULL;
+	op->next = nullptr;
 	m->request.len = 0;
 }
 

@@ -121,7 +121,7 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 
 	if (!is_read(op)) {
 		mark_known(m, op, &s->element[op->value]);
-		return NULL;
+		return nullptr;
 	}
 	list = maelstrom_result(op, line, broadcasts ? "messages" : "value");
 	if (wire_null(&list))
@@ -130,7 +130,7 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 		return broadcasts ? "messages must be a list" : "value must be a list";
 	record_read(m, op, list.json);
 	buf_printf(completion, "\"value\":%.*s", WHOLE(list.json));
-	return NULL;
+	return nullptr;
 }
 
 static void handle_failure(struct maelstrom *m, const struct op *op, bool unknown)

@@ -64,7 +64,7 @@ static const struct slot *choose_slot(struct maelstrom *m, bool writes, bool spr
 	return &s->slot[i];
 }
 
-/* Returns NULL if the key has been replaced. */
+/* Returns nullptr if the key has been replaced. */
 static struct slot *slot_of(const struct maelstrom *m, int64_t key)
 {
 	const struct store *s = m->self;
@@ -72,7 +72,7 @@ static struct slot *slot_of(const struct maelstrom *m, int64_t key)
 	for (uint64_t i = 0; i < m->options.keys; i++)
 		if (s->slot[i].key == key)
 			return &s->slot[i];
-	return NULL;
+	return nullptr;
 }
 
 static void acknowledge(struct store *s, struct slot *slot, int64_t value)
@@ -86,7 +86,7 @@ static void acknowledge(struct store *s, struct slot *slot, int64_t value)
 
 /* --- Final reads --- */
 
-/* Returns the next active key with an acknowledged write, or NULL if the client has read them all. */
+/* Returns the next active key with an acknowledged write, or nullptr if the client has read them all. */
 static const struct slot *unread_slot(const struct maelstrom *m, const struct op *op)
 {
 	const struct store *s = m->self;
@@ -95,7 +95,7 @@ static const struct slot *unread_slot(const struct maelstrom *m, const struct op
 	for (uint64_t i = 0; i < m->options.keys && op->keys_read < FINAL_KEYS_MAX; i++)
 		if (s->slot[i].written >= 0 && written++ == op->keys_read)
 			return &s->slot[i];
-	return NULL;
+	return nullptr;
 }
 
 /* A node that has served requests may be recovering. Any other is probably a follower that refuses all of them. */
@@ -175,14 +175,14 @@ static const char *handle_lin_kv(struct maelstrom *m, struct op *op, const struc
 
 	if (*op->f != 'r') {
 		acknowledge(m->self, slot_of(m, op->key), op->value);
-		return NULL;
+		return nullptr;
 	}
 	value = maelstrom_result(op, line, "value");
 	if (value.kind == WIRE_ABSENT)
 		return "the value field is missing";
 	s->stored.seen |= !wire_null(&value);
 	buf_printf(completion, "\"key\":%jd,\"value\":%.*s", (intmax_t)op->key, WHOLE(value.json));
-	return NULL;
+	return nullptr;
 }
 
 /* --- Transactions --- */
@@ -245,7 +245,7 @@ static const char *handle_read(struct maelstrom *m, const struct op *op, const s
 		s->replicated.chances += s->writer[slot->written] != op->node;
 	}
 	if (wire_null(read))
-		return NULL;
+		return nullptr;
 	if (m->workload == &maelstrom_txn_list_append) {
 		if (!wire_walk_init(&walk, read->json))
 			return "a read must return a list or null";
@@ -258,7 +258,7 @@ static const char *handle_read(struct maelstrom *m, const struct op *op, const s
 				    "%s returned %s, which no client wrote; a missing key reads as null",
 				    node_of(m, op), SHOWN(read->json));
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* A reply for another transaction fits Maelstrom's schema. As an unknown outcome, it would hide its reads. */
@@ -273,7 +273,7 @@ static const char *differs(struct maelstrom *m, const struct op *op, struct wire
 static const char *handle_micro_op(struct maelstrom *m, const struct op *op, struct wire_value request,
 				   struct wire_value reply, struct buf *completion)
 {
-	const char *rule = NULL;
+	const char *rule = nullptr;
 	struct wire_value a[3], b[4];   /* function, key and value; a fourth element makes the reply invalid */
 	int64_t key = 0, value = 0;
 
@@ -297,7 +297,7 @@ static const char *handle_txn(struct maelstrom *m, struct op *op, const struct w
 {
 	struct wire_value txn = maelstrom_result(op, line, "txn"), a, b;
 	struct wire_walk request, done;
-	const char *rule = NULL;
+	const char *rule = nullptr;
 
 	wire_walk_init(&request, invoke_value(op));
 	if (txn.kind != WIRE_OTHER || !wire_walk_init(&done, txn.json))

@@ -21,7 +21,7 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 {
 	struct wire_value id = maelstrom_result(op, line, "id");
 	uint64_t nodes = m->options.nodes, origin = op->line * nodes + op->node, first;
-	struct buf text = { 0 };
+	struct buf text = {};
 	json_t **ids = m->self;
 
 	if (id.kind == WIRE_ABSENT)
@@ -38,7 +38,7 @@ static const char *handle_reply(struct maelstrom *m, struct op *op, const struct
 		json_object_set_new(*ids, text.at, json_integer((json_int_t)origin));
 	buf_release(&text);
 	buf_printf(completion, "\"value\":%.*s", WHOLE(id.json));
-	return NULL;
+	return nullptr;
 }
 
 static void check(struct maelstrom *m, struct buf *why)

@@ -67,7 +67,7 @@ void maelstrom_trouble(struct maelstrom *m, const struct op *op, const struct wi
 {
 	enum trouble trouble = rule ? TROUBLE_INVALID : reply ? TROUBLE_ERROR : TROUBLE_TIMEOUT;
 	struct kind *k = op->kind;
-	struct buf body = { 0 };
+	struct buf body = {};
 
 	if (trouble <= k->trouble && !(op->last && k->served && op->line != k->line))
 		return;
@@ -117,7 +117,7 @@ struct maelstrom_results maelstrom_results(struct maelstrom *m)
 	return (struct maelstrom_results){
 		.count = c, .availability = c.ops ? (double)c.served / (double)c.ops : 1,
 		.messages = c.ops ? (double)c.messages / (double)c.ops : 0, .latency = &m->latency,
-		.delay = m->workload->measure_delay ? m->workload->measure_delay(m) : NULL,
+		.delay = m->workload->measure_delay ? m->workload->measure_delay(m) : nullptr,
 		.finding = &m->finding, .warnings = &m->warnings, .gaps = &m->gaps, .end_ns = m->now_ns,
 	};
 }

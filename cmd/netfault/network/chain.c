@@ -343,8 +343,8 @@ static void start_fault(struct chain *c, bool faulty, chain_apply *apply, void *
 	bool lingers = c->style == MIXED && s.move != PAUSE && s.move != CRASH && !random_below(c, 4);
 	size_t count = groups ? (nodes - 1) / 2 : 1;
 	uint64_t until = c->steps + (s.move == BRIDGE ? SPAN_MAX : lingers ? 2 : 1);
-	struct fault_order o = { .nodes = NULL };
-	struct buf names = { 0 };
+	struct fault_order o = { .nodes = nullptr };
+	struct buf names = {};
 
 	if (s.move == REWIND)
 		target = c->rewind.node;

@@ -167,7 +167,7 @@ const struct file_use *calls_find_flush(const struct host_calls *h, uint64_t id)
 	for (size_t i = 0; i < h->flushing.count; i++)
 		if (h->flushing.use[i].id == id)
 			return &h->flushing.use[i];
-	return NULL;
+	return nullptr;
 }
 
 void calls_end_flush(struct host_calls *h, const struct file_use *flush, bool has_succeeded)
@@ -184,7 +184,7 @@ static void release_uses(struct file_uses *list)
 	for (size_t i = 0; i < list->count; i++)
 		free(list->use[i].path);
 	free(list->use);
-	*list = (struct file_uses){ 0 };
+	*list = (struct file_uses){};
 }
 
 /* The next simtime numbers its calls from 1 again. */

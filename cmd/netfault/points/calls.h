@@ -23,8 +23,8 @@ struct file_call {
 	const char *new_path;           /* of a rename; otherwise empty */
 	bool spans_pages;
 	bool flushes_writes;            /* it is a flush of a file that has unflushed writes */
-	struct point_kind *kind;        /* or NULL */
-	const struct call_caller *caller;       /* of a call that can stall; otherwise NULL */
+	struct point_kind *kind;        /* or nullptr */
+	const struct call_caller *caller;       /* of a call that can stall; otherwise nullptr */
 };
 
 /* sync has no way to report an error. */
@@ -36,7 +36,7 @@ static inline bool call_can_fail(const struct file_call *c)
 struct past_call {
 	uint64_t id;                    /* 0: there is none */
 	int process;
-	const struct point_kind *kind;  /* or NULL */
+	const struct point_kind *kind;  /* or nullptr */
 	char text[CALL_TEXT_BYTES];     /* such as "rename new to snapshot" */
 };
 
@@ -68,7 +68,7 @@ struct point_text calls_describe_stall(const struct file_call *, enum fault_mome
 void calls_add(struct host_calls *, const struct file_call *);
 
 bool calls_is_unflushed(const struct host_calls *, const char *path);
-/* Returns the flush in progress with this id, or NULL. */
+/* Returns the flush in progress with this id, or nullptr. */
 const struct file_use *calls_find_flush(const struct host_calls *, uint64_t id);
 void calls_end_flush(struct host_calls *, const struct file_use *, bool has_succeeded);
 

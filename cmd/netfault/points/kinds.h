@@ -34,7 +34,7 @@ struct point_kinds {
 
 /* Writes a glob that matches the path.  It has only printable ASCII. */
 void kinds_pattern(char pattern[FAULT_FILE_BYTES_MAX + 1], const char *path);
-/* Counts a call, and returns its kind.  `previous` may be NULL.  If the table is full, a new kind counts as an old one. */
+/* Counts a call, and returns its kind.  `previous` may be nullptr.  If the table is full, a new kind counts as an old one. */
 struct point_kind *kinds_count(struct point_kinds *, const struct file_call *, const struct point_kind *previous);
 void kinds_list(const struct point_kinds *, struct coverage *);
 void kinds_release(struct point_kinds *);

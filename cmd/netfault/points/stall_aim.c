@@ -101,7 +101,7 @@ static bool is_chosen(struct stall_aim *a, const struct point_kind *kind, uint64
 /* Counts the call, and returns its chance. */
 static double count_call(struct stall_aim *a, const struct file_call *c, uint64_t elapsed_ns)
 {
-	const struct point_kind *kind = kinds_count(&a->kinds, c, NULL);
+	const struct point_kind *kind = kinds_count(&a->kinds, c, nullptr);
 	const double count = (double)kind->count;
 	double early, steady;
 

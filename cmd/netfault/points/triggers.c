@@ -113,7 +113,7 @@ void triggers_reach(struct triggers *all, size_t node, const struct call_report 
 
 struct triggers triggers_remove_stopped(struct triggers *all, size_t node)
 {
-	struct triggers stopped = { 0 };
+	struct triggers stopped = {};
 	size_t kept = 0;
 
 	for (size_t i = 0; i < all->count; i++) {

@@ -17,7 +17,7 @@
 struct trigger {
 	enum { TRIGGER_WAITING, TRIGGER_BOUND, TRIGGER_STOPPED } state;
 	struct fault_order order;       /* its nodes are resolved */
-	const struct net_place *place;  /* its line of a plan; or NULL */
+	const struct net_place *place;  /* its line of a plan; or nullptr */
 	uint64_t *matches;              /* so far, by node */
 	/* From BOUND on: */
 	size_t node;

@@ -14,13 +14,13 @@ static struct tls_credentials *load_credentials(const struct ports *ports, struc
 	const struct flaw *defect;
 
 	if (!loaded)
-		return NULL;
+		return nullptr;
 	defect = flaws_first(&tls_summary(loaded)->flaws, least, &tls_summary(current)->flaws);
 	if (!defect)
 		return loaded;
 	buf_puts(why, defect->text);
 	tls_credentials_release(loaded);
-	return NULL;
+	return nullptr;
 }
 
 void reload_log_flaws(struct reload *r)
@@ -71,7 +71,7 @@ const char *reload_files(struct reload *r)
 	struct restrictions *rights = a->clients->restrictions;
 	const struct net_real_time *o = &a->ports->run->options->real_time;
 	const bool had_rules = rights->checksum;
-	struct tls_credentials *loaded = NULL;
+	struct tls_credentials *loaded = nullptr;
 	const char *fault;
 
 	r->why.len = 0;
@@ -79,7 +79,7 @@ const char *reload_files(struct reload *r)
 		buf_putc(&r->why, '\0');
 		return r->why.at;
 	}
-	fault = o->rights ? restrictions_load(rights) : NULL;
+	fault = o->rights ? restrictions_load(rights) : nullptr;
 	if (fault) {
 		tls_credentials_release(loaded);
 		return fault;
@@ -90,7 +90,7 @@ const char *reload_files(struct reload *r)
 		reload_use_credentials(r, loaded);
 	probation_reload(r->probation);
 	host_report_update(r->report);
-	return NULL;
+	return nullptr;
 }
 
 void reload_close(struct reload *r)

@@ -17,7 +17,7 @@ struct reload {
 	struct buf logged;              /* for flaws_log */
 };
 
-/* Returns NULL, or why nothing has changed.  The text is valid until the next call. */
+/* Returns nullptr, or why nothing has changed.  The text is valid until the next call. */
 const char *reload_files(struct reload *);
 /* Takes ownership of the credentials, and closes the connections that they revoke. */
 void reload_use_credentials(struct reload *, struct tls_credentials *);

@@ -24,7 +24,7 @@ struct attempt {
 	const struct net_tls *options;
 	struct group *group;
 	unsigned files;                 /* those of the group that are watched */
-	struct tls_credentials *former; /* a reference; NULL between attempts */
+	struct tls_credentials *former; /* a reference; nullptr between attempts */
 	struct tls_credentials *loaded;
 	struct buf why;
 	pthread_t thread;
@@ -65,7 +65,7 @@ static bool is_due(struct group *g)
 static void discard(struct attempt *a)
 {
 	tls_credentials_release(a->loaded);
-	a->loaded = NULL;
+	a->loaded = nullptr;
 }
 
 static void load(struct attempt *a)
@@ -73,7 +73,7 @@ static void load(struct attempt *a)
 	const struct flaw *flaw;
 
 	a->loaded = tls_credentials_load(a->options, a->files, a->former, &a->why);
-	flaw = a->loaded ? flaws_first(&tls_summary(a->loaded)->flaws, FLAW_UNUSABLE_PART, &tls_summary(a->former)->flaws) : NULL;
+	flaw = a->loaded ? flaws_first(&tls_summary(a->loaded)->flaws, FLAW_UNUSABLE_PART, &tls_summary(a->former)->flaws) : nullptr;
 	if (!flaw)
 		return;
 	buf_puts(&a->why, flaw->text);
@@ -92,7 +92,7 @@ static void *run_attempt(void *attempt)
 		}
 	}
 	a->is_done = true;
-	return NULL;
+	return nullptr;
 }
 
 /* --- The event loop --- */
@@ -146,14 +146,14 @@ static void release_attempt(struct attempt *a)
 {
 	discard(a);
 	tls_credentials_release(a->former);
-	a->former = NULL;
+	a->former = nullptr;
 	buf_release(&a->why);
 }
 
 static void start_attempt(struct renewal *r)
 {
 	struct attempt *a = &r->attempt;
-	const bool has_expired = tls_summary(r->negotiations->credentials)->own_expiry_time <= time(NULL);
+	const bool has_expired = tls_summary(r->negotiations->credentials)->own_expiry_time <= time(nullptr);
 
 	a->group = &r->group[r->ticks++ % GROUPS];
 	a->files = a->group->files & (has_expired ? TLS_ALL_FILES : tls_files_watched(a->options));
@@ -174,7 +174,7 @@ static void on_tick(void *renewal)
 	if (r->attempt.former) {
 		if (!r->attempt.is_done)
 			return;
-		pthread_join(r->attempt.thread, NULL);
+		pthread_join(r->attempt.thread, nullptr);
 		conclude(r);
 		release_attempt(&r->attempt);
 	}
@@ -187,7 +187,7 @@ struct renewal *renewal_start(struct reload *reload)
 	struct renewal *r;
 
 	if (!ports->negotiations.credentials)
-		return NULL;
+		return nullptr;
 	r = must_malloc(sizeof(*r));
 	*r = (struct renewal){
 		.reload = reload, .negotiations = &ports->negotiations, .attempt.options = &ports->run->options->real_time.tls,
@@ -204,7 +204,7 @@ void renewal_stop(struct renewal *r)
 		return;
 	timer_free(&r->timer);
 	if (r->attempt.former)
-		pthread_join(r->attempt.thread, NULL);
+		pthread_join(r->attempt.thread, nullptr);
 	release_attempt(&r->attempt);
 	for (size_t i = 0; i < GROUPS; i++)
 		buf_release(&r->group[i].logged);

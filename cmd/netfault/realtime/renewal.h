@@ -15,8 +15,8 @@
 
 struct renewal;
 
-/* Also logs each flaw when it starts to apply.  Returns NULL in a run without TLS. */
+/* Also logs each flaw when it starts to apply.  Returns nullptr in a run without TLS. */
 struct renewal *renewal_start(struct reload *);
-void renewal_stop(struct renewal *);            /* accepts NULL */
+void renewal_stop(struct renewal *);            /* accepts nullptr */
 
 #endif

@@ -32,7 +32,7 @@ static void wake_at(struct scheduler *s, uint64_t ns)
 
 	if (ns >= s->due_ns)
 		return;
-	if (timerfd_settime(s->due->fd, TFD_TIMER_ABSTIME, &when, NULL))
+	if (timerfd_settime(s->due->fd, TFD_TIMER_ABSTIME, &when, nullptr))
 		die(EXIT_SYSTEM, "cannot set a timer: %s", strerror(errno));
 	s->due_ns = ns;
 }

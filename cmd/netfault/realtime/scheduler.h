@@ -20,7 +20,7 @@ struct scheduler {
 	struct cluster *cluster;
 	struct ports *ports;
 	uint64_t until_ns;              /* the end of the run */
-	struct watch *due;              /* the timerfd; NULL before the start */
+	struct watch *due;              /* the timerfd; nullptr before the start */
 	uint64_t due_ns;                /* its setting */
 	struct timer *flush;            /* of the trace */
 };

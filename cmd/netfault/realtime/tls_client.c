@@ -212,7 +212,7 @@ static bool update_credentials(struct buf *why)
 	const struct net_tls *o = &client.options->real_time.tls;
 	const uint64_t stamp = tls_files_stamp(o, TLS_ALL_FILES);
 	struct tls_credentials *loaded;
-	struct buf logged = { 0 };
+	struct buf logged = {};
 
 	if (stamp == client.stamp)
 		return true;
@@ -275,13 +275,13 @@ static int await_connection(void)
 		log_queue_close();
 		_exit(128 + client.stop_signal);
 	}
-	return await(client.listener, POLLIN, log_ms) ? accept4(client.listener, NULL, NULL, SOCK_NONBLOCK) : -1;
+	return await(client.listener, POLLIN, log_ms) ? accept4(client.listener, nullptr, nullptr, SOCK_NONBLOCK) : -1;
 }
 
 /* The socket exists before the slow first load, because `connect` waits for it. */
 void tls_client_run(const struct net_options *o)
 {
-	struct buf why = { 0 };
+	struct buf why = {};
 
 	client.options = o;
 	log_queue_open();
@@ -296,7 +296,7 @@ void tls_client_run(const struct net_options *o)
 	for (;;) {
 		const int local = await_connection();
 
-		while (waitpid(-1, NULL, WNOHANG) > 0)
+		while (waitpid(-1, nullptr, WNOHANG) > 0)
 			continue;
 		if (local < 0)
 			continue;

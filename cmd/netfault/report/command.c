@@ -34,7 +34,7 @@ static bool put_copy(struct report *r, const char *name, const struct buf *text)
 
 static bool put_plan(struct report *r, const struct net_options *o, const char *file, int number)
 {
-	struct buf plan = { 0 };
+	struct buf plan = {};
 	char name[32];
 	bool written;
 
@@ -51,7 +51,7 @@ static bool put_plan(struct report *r, const struct net_options *o, const char *
 
 void report_put_directory(const struct report *r, struct buf *command)
 {
-	char *here = r->hosts ? getcwd(NULL, 0) : NULL;
+	char *here = r->hosts ? getcwd(nullptr, 0) : nullptr;
 
 	if (!here)
 		return;

@@ -26,7 +26,7 @@ double report_seconds(double s)
 	return floor(s * 1000 + 5e-7) / 1000;
 }
 
-/* Sets the element of `named`, which may be NULL, for each band that it names. */
+/* Sets the element of `named`, which may be nullptr, for each band that it names. */
 static size_t list_faults(struct buf *b, const char *before, const struct bands *all, double at_s, double until_s,
 			  bool *named)
 {
@@ -51,7 +51,7 @@ static size_t list_faults(struct buf *b, const char *before, const struct bands 
 
 void report_list_faults(struct buf *b, const char *before, const struct bands *all, double at_s, double until_s)
 {
-	(void)list_faults(b, before, all, at_s, until_s, NULL);
+	(void)list_faults(b, before, all, at_s, until_s, nullptr);
 }
 
 /* --- Earlier crashes --- */

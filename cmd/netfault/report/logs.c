@@ -20,7 +20,7 @@ enum { MOMENT_FAULT, MOMENT_FAILURE, MOMENTS };
 
 /* A time around which a log is shown. */
 struct moment {
-	const char *name;               /* NULL: the run has no such moment */
+	const char *name;               /* nullptr: the run has no such moment */
 	double at_s;
 	uint64_t lines_before, lines_after;
 	uint64_t line;                  /* how many lines of the current log precede it */
@@ -40,7 +40,7 @@ static void find_moments(const struct report *r, struct moment moment[MOMENTS])
 	double at_s = r->failure_ns ? (double)r->failure_ns / 1e9 : HUGE_VAL;
 
 	moment[MOMENT_FAILURE] = (struct moment){ r->failure_ns ? "the failure" : "the end of the run", at_s, 15, 5, 0 };
-	moment[MOMENT_FAULT] = (struct moment){ NULL, 0, 5, 15, 0 };
+	moment[MOMENT_FAULT] = (struct moment){ nullptr, 0, 5, 15, 0 };
 	if (!report_has_timed_logs(r)) {
 		moment[MOMENT_FAILURE] = (struct moment){ "the end of the log", HUGE_VAL, 30, 0, 0 };
 		return;
@@ -58,7 +58,7 @@ static void find_moments(const struct report *r, struct moment moment[MOMENTS])
 /* Finds the moments in the log, and returns its number of lines. */
 static uint64_t locate_moments(FILE *log, struct moment moment[MOMENTS])
 {
-	char *text = NULL;
+	char *text = nullptr;
 	size_t room = 0;
 	uint64_t lines = 0;
 
@@ -68,7 +68,7 @@ static uint64_t locate_moments(FILE *log, struct moment moment[MOMENTS])
 		lines++;
 		/* The log rounds its times to microseconds. */
 		for (int i = 0; i < MOMENTS; i++)
-			if (strtod(text, NULL) <= moment[i].at_s + 5e-7)
+			if (strtod(text, nullptr) <= moment[i].at_s + 5e-7)
 				moment[i].line = lines;
 	}
 	free(text);
@@ -118,7 +118,7 @@ static void put_line(FILE *page, char *text, size_t len)
 
 static void put_excerpt(FILE *page, FILE *log, const struct moment moment[MOMENTS])
 {
-	char *text = NULL;
+	char *text = nullptr;
 	size_t room = 0;
 	uint64_t line = 0, omitted = 0;
 
@@ -196,7 +196,7 @@ void report_logs(const struct report *r, FILE *page)
 {
 	const bool timed = report_has_timed_logs(r);
 	char *directory = path_of(r->directory, timed ? "node-logs" : ".");
-	struct dirent **file = NULL;
+	struct dirent **file = nullptr;
 	int count = scandir(directory, &file, is_log, servers_first), excerpts = 0;
 
 	if (count > 0 && !timed)

@@ -89,7 +89,7 @@ static size_t list_losses(const struct report *r, uint64_t until_ns, struct buf 
 
 void report_lost_files(struct report *r, uint64_t until_ns)
 {
-	struct buf list = { 0 };
+	struct buf list = {};
 	const size_t count = list_losses(r, until_ns, &list), first = count > ROWS_MAX ? count - ROWS_MAX : 0;
 	const char *line = list.at;
 

@@ -15,7 +15,7 @@ static const uint64_t SECOND_NS = 1000000000;
 
 static bool is_node(const struct buf *nodes, struct wire_text name)
 {
-	for (const char *node = NULL; (node = buf_next_string(nodes, node));)
+	for (const char *node = nullptr; (node = buf_next_string(nodes, node));)
 		if (wire_text_is(name, node))
 			return true;
 	return false;
@@ -68,7 +68,7 @@ static bool is_selected(const struct message_filter *f, const struct message *m,
 
 static void copy_excerpt(char to[static MESSAGE_TEXT_BYTES], struct wire_text text)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	buf_excerpt(&b, text.p, text.len, MESSAGE_TEXT_BYTES - sizeof("..."));
 	snprintf(to, MESSAGE_TEXT_BYTES, "%.*s", (int)b.len, b.at);
@@ -150,7 +150,7 @@ struct messages *messages_read(const struct report *r, struct message_filter fil
 	struct messages *all = must_calloc(1, sizeof(*all));
 	char *path = path_of(r->directory, "trace");
 	struct trace_reader *reader = trace_reader_open(path);
-	struct buf nodes = { 0 };
+	struct buf nodes = {};
 	struct trace_event e;
 
 	while (reader && trace_next(reader, &e) > 0) {

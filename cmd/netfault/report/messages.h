@@ -34,9 +34,9 @@ struct message_filter {
 	uint64_t until_ns;              /* 0: to the end of the trace */
 	bool only_requests, only_first; /* from a client; with msg_id 1 */
 	bool only_changes;              /* not a read, a status request or an error */
-	const char *dest;               /* or NULL */
+	const char *dest;               /* or nullptr */
 	struct wire_text key;           /* JSON; empty: any */
-	const struct report_history *invoke;    /* the operation that the request must match, or NULL */
+	const struct report_history *invoke;    /* the operation that the request must match, or nullptr */
 };
 
 /* The caller frees the result. */

@@ -70,7 +70,7 @@ static void put_diagram(FILE *out, const struct report *r, const char *name, con
 {
 	const struct keep_name file = report_name(r, name);
 	FILE *in = report_open(r, file.s);
-	struct buf svg = { 0 };
+	struct buf svg = {};
 
 	if (!in)
 		return;
@@ -109,7 +109,7 @@ void report_draw(const struct report *r)
 {
 	const char *draw = r->test ? "spacetime --pixels 1400 --max-events 40 --types '!heartbeats' --title 'The failed test' trace >\"$0\"" :
 				     "spacetime --pixels 2400 trace >\"$0\"";
-	struct buf command = { 0 }, printed = { 0 };
+	struct buf command = {}, printed = {};
 	uint64_t at_ns = shows_fault(r) ? last_fault_ns(r) : r->at_ns;
 
 	if (r->test && !at_ns)
@@ -152,7 +152,7 @@ static void find_crash_point(const struct report *r, struct buf *spotlight)
 /* A crash point can be long before the operations that show its damage, so it has its own diagram. */
 static void draw_crash_point(const struct report *r)
 {
-	struct buf spotlight = { 0 }, command = { 0 }, printed = { 0 };
+	struct buf spotlight = {}, command = {}, printed = {};
 
 	find_crash_point(r, &spotlight);
 	if (!spotlight.len)
@@ -170,7 +170,7 @@ static void draw_crash_point(const struct report *r)
 static void put_excerpt(FILE *out, const struct report *r)
 {
 	const char *title = r->spotlights.len ? "The failure" : "The last fault";
-	struct buf command = { 0 }, svg = { 0 };
+	struct buf command = {}, svg = {};
 
 	if (!r->spotlights.len && !r->bands.count)
 		return;
@@ -191,7 +191,7 @@ static void write_player(const struct report *r, const char *file)
 {
 	static const char play[] = "spacetime --play trace >\"$0\"";
 	uint64_t at_ns = failure_time(r);
-	struct buf command = { 0 }, printed = { 0 };
+	struct buf command = {}, printed = {};
 
 	buf_printf(&command, "%s || ", play);
 	for (uint64_t before_ns = UINT64_C(5000000000); before_ns >= 5000000; before_ns /= 10)
@@ -212,7 +212,7 @@ static void put_player_link(FILE *out, const struct report *r, const char *file)
 
 static void put_command(FILE *out, const struct report *r)
 {
-	struct buf warning = { 0 };
+	struct buf warning = {};
 
 	fputs("<h2>Command to reproduce the run</h2>\n", out);
 	report_unrepeatable(r, &warning);
@@ -257,7 +257,7 @@ static void put_test_files(FILE *out, const struct report *r)
 {
 	struct listing files = { .count = 0 };
 
-	listing_add_entries(&files, r->directory, NULL);
+	listing_add_entries(&files, r->directory, nullptr);
 	fputs("<h2>Files</h2>\n<p>", out);
 	for (size_t i = 0; i < files.count; i++) {
 		struct stat st;
@@ -304,7 +304,7 @@ static void split_rows(const struct buf *rows, struct buf *causes, struct buf *o
 /* The first screen has the verdict, the faults that led to it, and one diagram. The other rows follow. */
 static void put_summary(FILE *out, const struct report *r, bool has_excerpt)
 {
-	struct buf causes = { 0 }, others = { 0 };
+	struct buf causes = {}, others = {};
 
 	split_rows(&r->rows, &causes, &others);
 	buf_add(&others, r->measurements.at, r->measurements.len);
@@ -325,7 +325,7 @@ static void put_summary(FILE *out, const struct report *r, bool has_excerpt)
 bool report_write(struct report *r, bool draw)
 {
 	const struct keep_name player = report_name(r, "player.html");
-	char *text = NULL;
+	char *text = nullptr;
 	size_t len = 0;
 	FILE *out = open_memstream(&text, &len);
 	bool shows_failure, written;

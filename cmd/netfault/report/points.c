@@ -23,8 +23,8 @@ static void put_row(struct buf *b, const struct listed_event *listed, const stru
 static void list_last(struct report *r, const struct listed_event *listed, uint64_t until_ns)
 {
 	char *path = path_of(r->directory, "trace");
-	struct trace_reader *reader = r->virtual_time ? trace_reader_open(path) : NULL;
-	struct buf last[ROWS_MAX] = { 0 };
+	struct trace_reader *reader = r->virtual_time ? trace_reader_open(path) : nullptr;
+	struct buf last[ROWS_MAX] = {};
 	size_t count = 0, first;
 	struct trace_event e;
 

@@ -65,7 +65,7 @@ void report_reserve(struct report *r, bool has_results)
 {
 	struct listing entries = { .count = 0 };
 
-	listing_add_entries(&entries, r->directory, NULL);
+	listing_add_entries(&entries, r->directory, nullptr);
 	for (size_t i = 0; i < entries.count; i++)
 		if (!has_results || !is_result(&entries, entries.path[i]))
 			listing_add(&r->originals, entries.path[i]);
@@ -106,7 +106,7 @@ bool report_next(struct report_history *h, uint64_t from)
 	if (h->file)
 		fclose(h->file);
 	free(h->text);
-	*h = (struct report_history){ .file = NULL };
+	*h = (struct report_history){ .file = nullptr };
 	return false;
 }
 
@@ -149,7 +149,7 @@ static void put_steps(struct buf *b, struct wire_value steps)
 	if (!steps.kind || !wire_walk_init(&walk, steps.json))
 		return;
 	while (wire_walk_next(&walk, &step) && count++ < STEPS_NAMED) {
-		struct wire_value word[3] = { 0 };
+		struct wire_value word[3] = {};
 
 		(void)value_elements(step, word, 3);
 		put_value(b, count > 1 ? ", " : " ", word[0]);
@@ -164,7 +164,7 @@ static void take_lost_writes(struct report *r, struct wire_value lost)
 {
 	enum { LOST, ACKNOWLEDGED, FIRST, COUNT };
 	struct wire_value field[COUNT], element;
-	struct buf text = { 0 };
+	struct buf text = {};
 	struct wire_walk walk;
 	uint64_t count, listed = 0;
 
@@ -187,8 +187,8 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 {
 	enum { WHY, ANOMALY, NAME, CULPRIT, LAST_LINE, OPERATIONS, COUNT };
 	struct report_history h = report_history(r);
-	struct wire_value verdict[3] = { 0 }, field[COUNT], lines;
-	struct buf command = { 0 }, json = { 0 };
+	struct wire_value verdict[3] = {}, field[COUNT], lines;
+	struct buf command = {}, json = {};
 	struct json_scan error;
 	struct wire_walk walk;
 	uint64_t last_line;
@@ -213,7 +213,7 @@ void report_contradiction(struct report *r, const char *arguments, struct buf *w
 		(void)wire_walk_init(&walk, field[OPERATIONS].json);
 		while (wire_walk_body(&walk, WIRE_NAMES("lines"), &lines)) {
 			memmove(r->line, r->line + 1, sizeof(r->line) - sizeof(*r->line));
-			r->line[REPORT_LINES_MAX - 1] = strtoull(lines.json.p + 1, NULL, 10);
+			r->line[REPORT_LINES_MAX - 1] = strtoull(lines.json.p + 1, nullptr, 10);
 		}
 		if (wire_u64(&field[LAST_LINE], &last_line) && last_line && report_next(&h, last_line))
 			r->at_ns = h.time_ns;
@@ -258,7 +258,7 @@ static double explain_operation(struct report *r, const char *label, uint64_t li
 {
 	struct report_history start = report_history(r);
 	struct report_history end = report_history(r);
-	struct buf *b = &r->rows, spotlight = { 0 };
+	struct buf *b = &r->rows, spotlight = {};
 	struct message request = { .sent_ns = 0 };
 	bool started = report_next(&start, line), culprit = line == r->culprit;
 	const double start_s = started ? (double)start.time_ns / 1e9 : HUGE_VAL;
@@ -323,7 +323,7 @@ static void explain_action(struct report *r, const char *label, uint64_t line)
 /* Adds a row for each of the operator's last actions up to that time. */
 static void explain_actions(struct report *r, uint64_t until_ns)
 {
-	uint64_t line[ACTIONS_NAMED] = { 0 }, count = 0, first;
+	uint64_t line[ACTIONS_NAMED] = {}, count = 0, first;
 
 	for (struct report_history h = report_history(r); report_next(&h, 0);)
 		if (wire_is(&h.field[REPORT_F], "admin") && wire_is(&h.field[REPORT_TYPE], "invoke") && h.time_ns <= until_ns)
@@ -354,11 +354,11 @@ void report_explain(struct report *r, const struct failure *f)
 	bool data, dated;
 	double at_s, involved_s = HUGE_VAL;
 
-	if (bands_read(&r->bands, trace, NULL, 0, why, &data) && (data || r->bands.end_ns))
+	if (bands_read(&r->bands, trace, nullptr, 0, why, &data) && (data || r->bands.end_ns))
 		r->bands.cut = true;
 	free(trace);
 	/* In real time, a run may have no trace to read. */
-	for (struct report_history h = { .file = r->bands.end_ns ? NULL : report_open(r, "history") };
+	for (struct report_history h = { .file = r->bands.end_ns ? nullptr : report_open(r, "history") };
 	     report_next(&h, 0);)
 		r->bands.end_ns = h.time_ns;
 	if (!r->failed)
@@ -399,7 +399,7 @@ void report_explain(struct report *r, const struct failure *f)
 void report_explain_judged(struct report *r, const char *judge, const struct failure *f)
 {
 	const uintmax_t ready_ms = f->ready_ns / 1000000;
-	struct buf why = { 0 };
+	struct buf why = {};
 
 	if (f->source == FAILURE_JUDGE && judge && pattern_matches("^lincheck( [^;&|<>$#`\n]*)? history$", judge))
 		report_contradiction(r, judge + strlen("lincheck"), &why);

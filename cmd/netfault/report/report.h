@@ -17,7 +17,7 @@
 enum { REPORT_LINES_MAX = 8, REPORT_TEXT_BYTES = 100 };
 
 struct report {
-	const char *directory, *kept;   /* where the files are, and where the user will find them (or NULL) */
+	const char *directory, *kept;   /* where the files are, and where the user will find them (or nullptr) */
 	struct listing originals;       /* the run's own files in `directory`, which the report must not replace */
 	bool failed, virtual_time, hosts;
 	uint64_t base_ns;               /* what the history's clock showed when the run started */
@@ -29,7 +29,7 @@ struct report {
 	uint64_t line[REPORT_LINES_MAX];        /* the invoke lines of the contradicting operations; 0: unused */
 	uint64_t culprit;               /* the one of those lines whose operation shows the anomaly */
 	char node[FAILURE_NAME_BYTES];  /* the node that failed, or empty */
-	const char *unrepeatable;       /* why the command may not reproduce the run; empty or NULL: it does */
+	const char *unrepeatable;       /* why the command may not reproduce the run; empty or nullptr: it does */
 	struct buf verdict, command, rows;
 	struct buf measurements;        /* further rows, which only the page shows */
 	struct buf earlier_losses;      /* the lines about lost data that only the page shows */
@@ -41,7 +41,7 @@ struct report {
 	struct buf details;             /* the lines of the verdict after the first */
 	struct buf messages, messages_title;
 	struct buf selection;           /* further options for spacetime, quoted for a shell */
-	char *const *links;             /* relative paths; NULL ends them */
+	char *const *links;             /* relative paths; nullptr ends them */
 };
 
 /*
@@ -60,7 +60,7 @@ void report_explain_judged(struct report *, const char *judge, const struct fail
 /* Starts the command of hosts with a `cd`, because the plan, the servers and the adapters may have relative paths. */
 void report_put_directory(const struct report *, struct buf *command);
 /*
- * Sets the command that reproduces a single run, whose stdin was `input` (NULL: empty).
+ * Sets the command that reproduces a single run, whose stdin was `input` (nullptr: empty).
  * The command reads copies of pipes and of stdin, which are written to `kept`. Returns false after a warning.
  */
 bool report_command(struct report *, const struct net_options *, const struct buf *input);
@@ -90,7 +90,7 @@ struct report_history {
 	struct wire_value field[REPORT_FIELDS];
 };
 
-/* Opens a file in the run's directory for reading, or returns NULL. */
+/* Opens a file in the run's directory for reading, or returns nullptr. */
 FILE *report_open(const struct report *, const char *name);
 struct report_history report_history(const struct report *);
 /* Reads the next event from line `from` on. At the end, it releases the reader and returns false. */

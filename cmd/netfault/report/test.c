@@ -62,7 +62,7 @@ uint64_t test_align(struct report *r, struct failure *f)
 
 static void add_spotlight(struct report *r, const char *name, uint64_t at_ns, const char *label)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	buf_printf(&b, "--spotlight=%s@%juns=%s%c", name, (uintmax_t)at_ns, label, '\0');
 	buf_put_shell_word(&r->spotlights, b.at);
@@ -80,7 +80,7 @@ static void select_key(struct report *r, struct wire_text key)
 {
 	struct json_scan error;
 	const struct wire_value value = wire_alone(key.p, key.len, &error);
-	struct buf option = { 0 };
+	struct buf option = {};
 
 	buf_puts(&option, "--key=");
 	if (value.kind == WIRE_STRING)
@@ -194,7 +194,7 @@ enum exit_status test_report_main(int argc, char **argv)
 {
 	static struct failure f;
 	struct report r = { .failed = true, .test = true };
-	struct buf why = { 0 };
+	struct buf why = {};
 	uint64_t end_ns;
 	bool written;
 

@@ -54,16 +54,16 @@ static uint64_t read_options(struct net_options *o, const char *trace)
 	return stalls;
 }
 
-/* Returns NULL if there is no trace to read.  `o` gets the run's options. */
+/* Returns nullptr if there is no trace to read.  `o` gets the run's options. */
 static struct account *measure(const struct report *r, uint64_t end_ns, struct net_options *o)
 {
 	const char *trace = scratch_text("%s/trace", r->directory);
 	char why[BANDS_WHY_BYTES];
-	struct account *a = NULL;
+	struct account *a = nullptr;
 	struct bands bands;
 	bool has_data;
 
-	if (!bands_read(&bands, trace, NULL, 0, why, &has_data)) {
+	if (!bands_read(&bands, trace, nullptr, 0, why, &has_data)) {
 		failure_record()->coverage.counts.stalls = read_options(o, trace);
 		a = account_new(o);
 		account_add_bands(a, &bands);
@@ -77,7 +77,7 @@ uint64_t test_coverage_gap_line(const struct report *r, uint64_t end_ns)
 {
 	struct net_options o = { .trial.strict = false };
 	struct account *a = measure(r, end_ns, &o);
-	struct buf warnings = { 0 };
+	struct buf warnings = {};
 	const uint64_t line = a && account_settle(a, false, &warnings) ? account_gap_line(a) : 0;
 
 	account_free(a);
@@ -90,7 +90,7 @@ enum exit_status test_coverage_main(int argc, char **argv)
 	static struct failure death;
 	struct net_options o = { .trial.strict = argc > 2 };
 	struct report r = { .directory = argv[1], .test = true };
-	struct buf line = { 0 }, warnings = { 0 };
+	struct buf line = {}, warnings = {};
 	struct account *a;
 	bool passes;
 

@@ -44,7 +44,7 @@ static enum access_type type_of_request(enum request_id id)
 	return sender == SENDER_ADMIN ? ACCESS_CHANGE : sender == SENDER_ANYONE ? ACCESS_STATUS : ACCESS_REQUEST;
 }
 
-__attribute__((constructor))
+[[gnu::constructor]]
 static void note_first_letters(void)
 {
 	for (size_t i = 0; i < TYPES; i++)
@@ -73,7 +73,7 @@ static bool is_for_clients(enum access_type type)
 
 enum { BLOCK = 16, WORD = 4 };          /* bytes per vector; the longest fragment searched for */
 
-typedef unsigned char block __attribute__((vector_size(BLOCK)));
+typedef unsigned char block [[gnu::vector_size(BLOCK)]];
 
 /* Case-insensitive fragments of the fields src, type and in_reply_to, and of the type init. */
 /* PAIRS: a faster two-letter filter for the first three */
@@ -89,7 +89,7 @@ static inline block load(const char *p)
 
 static inline block find(const char *p, unsigned words)
 {
-	block a = load(p), b = load(p + 1), c, found = { 0 };
+	block a = load(p), b = load(p + 1), c, found = {};
 
 	if (words & PAIRS)
 		return ((block)(a == 'r') & (block)(b == 'c')) | ((block)(a == 'y') & (block)(b == 'p')) |
@@ -108,11 +108,11 @@ static inline block find(const char *p, unsigned words)
 }
 
 /* True if the text contains one of the fragments. */
-__attribute__((always_inline))
+[[gnu::always_inline]]
 static inline bool has_word(const char *p, const char *end, unsigned words)
 {
 	enum { STEP = BLOCK + WORD - 1 };
-	char few[STEP] = { 0 };
+	char few[STEP] = {};
 	block found;
 	uint64_t half[2];
 
@@ -149,7 +149,7 @@ static bool has_letter(const char *p, const char *end)
 	return false;
 }
 
-/* If the line starts with `{"src":"S","dest":"D","body":{"type":"T"`, sets *type and returns its start. Else NULL. */
+/* If the line starts with `{"src":"S","dest":"D","body":{"type":"T"`, sets *type and returns its start. Else nullptr. */
 static const char *parse_head(const struct access_line *l, struct wire_text *type)
 {
 	static const char body[] = "\",\"body\":{\"type\":\"";
@@ -159,11 +159,11 @@ static const char *parse_head(const struct access_line *l, struct wire_text *typ
 	if (l->src.p != l->text + strlen("{\"src\":\"") ||
 	    l->dest.p != l->src.p + l->src.len + strlen("\",\"dest\":\"") ||
 	    (size_t)(end - p) <= strlen(body) || memcmp(p, body, strlen(body)) != 0)
-		return NULL;
+		return nullptr;
 	p += strlen(body);
 	quote = memchr(p, '"', (size_t)(end - p));
 	if (!quote || (quote[1] != ',' && quote[1] != '}'))
-		return NULL;
+		return nullptr;
 	*type = (struct wire_text){ p, (size_t)(quote - p) };
 	return p;
 }

@@ -53,7 +53,7 @@ static bool require_prefix(struct check *c, const struct request_row *row, const
 
 	if (!field)
 		return true;
-	wire_fields((const char *const[]){ field->name.p, NULL }, c->line->body, &prefix);
+	wire_fields((const char *const[]){ field->name.p, nullptr }, c->line->body, &prefix);
 	return check_stem(c, c->right, &prefix, action);
 }
 
@@ -131,7 +131,7 @@ static const struct {
 	{ TEXT("stamp"), pass_stamp }, { TEXT("stale"), pass_as_is }, { TEXT("needs"), pass_read_keys }, { TEXT("unprobed"), pass_as_is },
 };
 
-/* Returns NULL for a field that is dropped. */
+/* Returns nullptr for a field that is dropped. */
 static pass_function *find_pass(const struct request_row *row, struct wire_text name)
 {
 	for (const struct request_field *field = row->fields; field->name.len; field++)
@@ -140,7 +140,7 @@ static pass_function *find_pass(const struct request_row *row, struct wire_text 
 	for (size_t i = 0; i < sizeof(common_fields) / sizeof(*common_fields); i++)
 		if (wire_text_equal(common_fields[i].name, name))
 			return common_fields[i].pass;
-	return NULL;
+	return nullptr;
 }
 
 static bool is_allowed_under_rights(enum request_sender sender)

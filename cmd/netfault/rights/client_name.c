@@ -29,7 +29,7 @@ static bool is_word(struct wire_text text, size_t len_max, const char *others)
 const char *client_name_fault(struct wire_text name)
 {
 	if (is_word(name, WIRE_NAME_BYTES_MAX, PLAIN))
-		return NULL;
+		return nullptr;
 	return "a client's name starts with a letter or digit, may also contain . _ and -, and has at most 64 characters";
 }
 
@@ -74,5 +74,5 @@ const char *client_name_parse(struct wire_text text, char name[static WIRE_NAME_
 		return "a client's name starts with a letter or digit, may also contain . _ and -, and has at most 64 characters, "
 		       "unless it is a DNS name or a URI such as spiffe://example.org/shop";
 	}
-	return NULL;
+	return nullptr;
 }

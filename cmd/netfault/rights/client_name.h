@@ -10,11 +10,11 @@
 
 #include "lib/base/json/wire.h"
 
-/* Returns NULL, or why this is not a plain name. */
+/* Returns nullptr, or why this is not a plain name. */
 const char *client_name_fault(struct wire_text);
 bool client_name_is_uri(struct wire_text);
 bool client_name_is_short_form(struct wire_text);
-/* Writes a plain name or a short form, padded with NULs.  Returns NULL, or why the text cannot name a client. */
+/* Writes a plain name or a short form, padded with NULs.  Returns nullptr, or why the text cannot name a client. */
 const char *client_name_parse(struct wire_text, char name[static WIRE_NAME_BYTES_MAX + 1]);
 
 #endif

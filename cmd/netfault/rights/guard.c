@@ -8,7 +8,7 @@ void guard_init(struct guard *g, const char *client, const struct rules *rules)
 {
 	snprintf(g->holder.name, sizeof(g->holder.name), "%s", client);
 	scope_init(&g->holder.scope, client);
-	g->subscription = (struct subscription){ 0 };
+	g->subscription = (struct subscription){};
 	guard_set_rules(g, rules);
 }
 
@@ -23,7 +23,7 @@ void guard_set_rules(struct guard *g, const struct rules *rules)
 	g->holder.grants = rules_of(rules, g->holder.name);
 	g->read_checksum = rules_checksum(g->holder.grants.first[RIGHT_READ], g->holder.grants.count[RIGHT_READ]) | 1;
 	g->has_rules = rules->count;
-	g->suspension = NULL;
+	g->suspension = nullptr;
 	subscription_release(&g->subscription);
 }
 
@@ -31,7 +31,7 @@ void guard_suspend(struct guard *g, const char *why)
 {
 	if (!why)
 		return;
-	g->holder.grants = (struct grants){ 0 };
+	g->holder.grants = (struct grants){};
 	g->has_rules = true;
 	g->suspension = why;
 }

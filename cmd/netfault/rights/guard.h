@@ -23,7 +23,7 @@ void guard_init(struct guard *, const char *client, const struct rules *);
 void guard_release(struct guard *);
 /* Call it whenever the rules have changed. */
 void guard_set_rules(struct guard *, const struct rules *);
-/* Unless `why` is NULL, the client has no rights until guard_set_rules.  It gets error 11, so that it tries another host. */
+/* Unless `why` is nullptr, the client has no rights until guard_set_rules.  It gets error 11, so that it tries another host. */
 void guard_suspend(struct guard *, const char *why);
 
 enum check_verdict guard_request(struct guard *, struct wire_text line, struct guard_output *);

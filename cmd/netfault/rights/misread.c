@@ -48,7 +48,7 @@ const char *misread_invisible(struct wire_text text)
 	const char *kind = "";
 
 	if (character == VISIBLE_NONE)
-		return NULL;
+		return nullptr;
 	if (character == 0xA0 || character == 0x202F)
 		kind = " (a no-break space)";
 	else if (character == 0x200B)
@@ -76,7 +76,7 @@ static const char *misread_quoted(struct wire_text inside)
 		return "a prefix is not a list, so a key must contain the comma or semicolon too: write one line per prefix";
 	if (wire_text_starts(inside, wire_text_of("database ")))
 		return "a quoted \"database N\" is a prefix of keys: write it without quotes for a Redis database";
-	return NULL;
+	return nullptr;
 }
 
 const char *misread_prefix(struct wire_text word)
@@ -94,5 +94,5 @@ const char *misread_prefix(struct wire_text word)
 		return "a quotation mark is part of the prefix: remove it, or put the whole prefix in plain double quotes";
 	if (memchr(word.p, '#', word.len))
 		return "the # is part of the prefix: put a space before a comment, or put this prefix in double quotes";
-	return NULL;
+	return nullptr;
 }

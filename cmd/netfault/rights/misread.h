@@ -4,7 +4,7 @@
 
 #include "lib/base/json/wire.h"
 
-/* Each function returns NULL, or a message that is valid until the next call. */
+/* Each function returns nullptr, or a message that is valid until the next call. */
 
 /* Names the first character that is invisible, or that looks like a plain space. */
 const char *misread_invisible(struct wire_text);

@@ -136,7 +136,7 @@ static struct wire_text governing_key(struct wire_text key)
 
 bool check_key(const struct rights_holder *holder, enum right right, struct wire_text key)
 {
-	struct buf scratch = { 0 };
+	struct buf scratch = {};
 	bool is_allowed = grants_cover(&holder->grants, right, canon(governing_key(key), &scratch));
 
 	if (scratch.at)
@@ -233,7 +233,7 @@ static bool pass_message(struct check *c, const struct wire_value *message)
 
 bool pass_publication(struct check *c, const struct wire_value *messages)
 {
-	if (!check_split_array(messages->json, NULL, 0))
+	if (!check_split_array(messages->json, nullptr, 0))
 		return check_malformed(c, "there is no message to publish");
 	buf_puts(c->out, "[\"w\"," WIRE_MESSAGES_KEY ",");
 	if (!pass_array(c, messages, pass_message))
@@ -257,7 +257,7 @@ bool pass_watched_key(struct check *c, const struct wire_value *key)
 
 bool check_stem(struct check *c, enum right right, const struct wire_value *prefix, const char *action)
 {
-	struct buf scratch = { 0 };
+	struct buf scratch = {};
 	struct wire_text stem;
 
 	if (!canon_stem(prefix, &stem, &scratch)) {

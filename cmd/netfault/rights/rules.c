@@ -95,7 +95,7 @@ static const char *add_database(struct rules *rules, const struct rule *line, st
 		add_stem(rules, line, wire_text_of("\""));
 		add_stem(rules, line, wire_text_of(BINARY_STEM));
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Appends the prefix as a canonical JSON string. */
@@ -108,7 +108,7 @@ static const char *quote_prefix(struct buf *json, struct wire_text word)
 			return misread_is_list(word) ? "a quoted prefix must be one JSON string, not a list: write one line per prefix" :
 			       "a quoted prefix must be one JSON string";
 		canon_add(json, word);
-		return word.len > 2 ? NULL : "the prefix is empty: write * for all keys";
+		return word.len > 2 ? nullptr : "the prefix is empty: write * for all keys";
 	}
 	if (wire_text_is(word, "'*'") || wire_text_is(word, "\u201c*\u201d") || wire_text_is(word, "\u2018*\u2019"))
 		return "write * without quotes for all keys";
@@ -119,13 +119,13 @@ static const char *quote_prefix(struct buf *json, struct wire_text word)
 	if (!json_utf8(word.p, word.len) || memchr(word.p, '\0', word.len))
 		return "the prefix is not UTF-8 text";
 	wire_put_string(json, word.p, word.len);
-	return NULL;
+	return nullptr;
 }
 
 static const char *add_keys(struct rules *rules, const struct rule *rule, struct wire_walk *line, const char **warning)
 {
 	struct wire_text word = next_word(line);
-	struct buf json = { 0 };
+	struct buf json = {};
 	const char *fault;
 
 	if (!word.len)
@@ -134,7 +134,7 @@ static const char *add_keys(struct rules *rules, const struct rule *rule, struct
 		return add_database(rules, rule, next_word(line));
 	if (wire_text_is(word, "*")) {
 		add_stem(rules, rule, wire_text_of(""));
-		return NULL;
+		return nullptr;
 	}
 	fault = quote_prefix(&json, word);
 	if (!fault) {
@@ -150,7 +150,7 @@ static bool is_right(struct wire_text word)
 	return wire_text_is(word, "read") || wire_text_is(word, "write");
 }
 
-/* Explains a line whose second and third words are not a client and a right.  Returns NULL if only the name is wrong. */
+/* Explains a line whose second and third words are not a client and a right.  Returns nullptr if only the name is wrong. */
 static const char *explain_words(struct wire_text client, struct wire_text right, struct wire_text next)
 {
 	if (wire_text_is(client, "allow") && !is_right(right))
@@ -163,7 +163,7 @@ static const char *explain_words(struct wire_text client, struct wire_text right
 		return EXPECTED;
 	if (memchr(client.p, '*', client.len))
 		return "a client's name is not a pattern, so it cannot contain a *: write one line per client";
-	return NULL;
+	return nullptr;
 }
 
 static const char *parse_line(struct rules *rules, struct wire_walk line, const char **warning)
@@ -173,7 +173,7 @@ static const char *parse_line(struct rules *rules, struct wire_walk line, const 
 	const char *fault = client_name_parse(client, rule.client);
 
 	if (!keyword.len)
-		return NULL;
+		return nullptr;
 	if (!wire_text_is(keyword, "allow"))
 		return EXPECTED;
 	if (!is_right(right) || fault) {
@@ -254,10 +254,10 @@ static const char *parse(struct rules *rules, struct wire_text text, size_t *lin
 {
 	struct wire_walk rest = { text.p, text.p + text.len };
 
-	*rules = (struct rules){ 0 };
+	*rules = (struct rules){};
 	(void)WIRE_TAKE(&rest, "\xef\xbb\xbf");
 	for (*line_number = 1; !wire_walk_ended(&rest); ++*line_number) {
-		const char *start = rest.p, *fault, *warning = NULL;
+		const char *start = rest.p, *fault, *warning = nullptr;
 
 		/* A comment must not hide the lines after a lone CR. */
 		while (rest.p < rest.end && *rest.p != '\n' && *rest.p != '\r')
@@ -273,19 +273,19 @@ static const char *parse(struct rules *rules, struct wire_text text, size_t *lin
 	if (rules->count)
 		normalize(rules);
 	prepare_search(rules);
-	return NULL;
+	return nullptr;
 }
 
 const char *rules_parse(struct rules *rules, struct wire_text text, size_t *line_number)
 {
-	return parse(rules, text, line_number, NULL);
+	return parse(rules, text, line_number, nullptr);
 }
 
-/* Returns NULL, or the cause of a failure. */
+/* Returns nullptr, or the cause of a failure. */
 static const char *read_file(struct buf *text, const char *path)
 {
 	FILE *file = fopen(path, "re");
-	const char *fault = NULL;
+	const char *fault = nullptr;
 
 	if (!file)
 		return strerror(errno);
@@ -301,8 +301,8 @@ static const char *read_file(struct buf *text, const char *path)
 const char *rules_load(struct rules *rules, const char *path)
 {
 	static char message[1024];
-	struct rules parsed = { 0 };
-	struct buf text = { 0 };
+	struct rules parsed = {};
+	struct buf text = {};
 	const char *fault = read_file(&text, path);
 	size_t line_number;
 
@@ -317,7 +317,7 @@ const char *rules_load(struct rules *rules, const char *path)
 	}
 	rules_release(rules);
 	*rules = parsed;
-	return NULL;
+	return nullptr;
 }
 
 void rules_release(struct rules *rules)
@@ -325,7 +325,7 @@ void rules_release(struct rules *rules)
 	for (size_t i = 0; i < rules->count; i++)
 		buf_release(&rules->at[i].stem);
 	free(rules->at);
-	*rules = (struct rules){ 0 };
+	*rules = (struct rules){};
 }
 
 /* --- Queries --- */
@@ -333,13 +333,13 @@ void rules_release(struct rules *rules)
 uint32_t rules_checksum(const struct rule *first, size_t count)
 {
 	unsigned char digest[crypto_generichash_BYTES];
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	if (!count)
 		return 0;
 	for (const struct rule *rule = first; rule < first + count; rule++)
 		buf_printf(&text, "%s %d %.*s\n", rule->client, rule->right, (int)rule->stem.len, stem_of(rule).p);
-	crypto_generichash(digest, sizeof(digest), (const unsigned char *)text.at, text.len, NULL, 0);
+	crypto_generichash(digest, sizeof(digest), (const unsigned char *)text.at, text.len, nullptr, 0);
 	buf_release(&text);
 	return (uint32_t)digest[0] << 24 | (uint32_t)digest[1] << 16 | (uint32_t)digest[2] << 8 | digest[3] | 1;
 }
@@ -371,7 +371,7 @@ void rules_respell(const struct rules *rules, char *client)
 
 struct grants rules_of(const struct rules *rules, const char *client)
 {
-	struct grants grants = { 0 };
+	struct grants grants = {};
 
 	for (size_t i = 0; i < rules->count; i++) {
 		const struct rule *rule = &rules->at[i];

@@ -29,7 +29,7 @@ struct grants {
 	size_t count[RIGHTS];
 };
 
-/* Returns NULL, or what is wrong with line *line_number.  Release the rules in either case. */
+/* Returns nullptr, or what is wrong with line *line_number.  Release the rules in either case. */
 const char *rules_parse(struct rules *, struct wire_text, size_t *line_number);
 /*
  * Replaces the rules with those of the file, and warns of those that mislead.  If the file is invalid, keeps the rules, and

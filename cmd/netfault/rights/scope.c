@@ -19,7 +19,7 @@ static struct scope_hash hash_of(struct wire_text text)
 	unsigned char digest[crypto_generichash_BYTES];
 	struct scope_hash hash;
 
-	crypto_generichash(digest, sizeof(digest), (const unsigned char *)text.p, text.len, NULL, 0);
+	crypto_generichash(digest, sizeof(digest), (const unsigned char *)text.p, text.len, nullptr, 0);
 	sodium_bin2hex(hash.digits, sizeof(hash.digits), digest, SCOPE_HASH_DIGITS / 2);
 	return hash;
 }
@@ -62,7 +62,7 @@ static struct scope_pair *find_long_name(const struct scope *s, const struct sco
 {
 	struct scope_pair **found = tfind(private, &s->long_names, compare_names);
 
-	return found ? *found : NULL;
+	return found ? *found : nullptr;
 }
 
 static void forget_beyond(struct scope *s, struct scope_recent *recent, size_t most)

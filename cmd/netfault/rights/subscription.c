@@ -15,7 +15,7 @@ void subscription_release(struct subscription *s)
 	buf_release(&s->channels);
 	buf_release(&s->fields);
 	buf_release(&s->msg_id);
-	*s = (struct subscription){ 0 };
+	*s = (struct subscription){};
 }
 
 /* --- The field `channels` --- */
@@ -33,7 +33,7 @@ static struct wire_text start_of(const struct buf *stem, size_t most)
 /* Lists the start of each readable stem.  False: the list is too long, or it selects everything. */
 static bool put_channels(struct buf *out, const struct grants *grants, size_t stem_bytes)
 {
-	struct wire_text previous = { 0 };
+	struct wire_text previous = {};
 
 	out->len = 0;
 	for (size_t i = 0; i < grants->count[RIGHT_READ]; i++) {

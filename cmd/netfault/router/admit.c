@@ -10,7 +10,7 @@ static void reply_error(struct admission *a, struct router_end *from, const stru
 	struct buf *reply = message_blank(&a->delivery->line);
 
 	wire_error(reply, "net", line->src, line->msg_id.json, code, text);
-	(void)deliver_line(a->delivery, NULL, from, NULL, reply->at, reply->len - 1);
+	(void)deliver_line(a->delivery, nullptr, from, nullptr, reply->at, reply->len - 1);
 }
 
 static void refuse(struct admission *a, struct router_end *from, const struct wire_line *line, enum access_why why)
@@ -57,7 +57,7 @@ bool admit_reject_unknown_dest(struct admission *a, struct router_end *from, con
 {
 	const bool is_hub = a->ends->run->options->topology.is_hub;
 	struct wire_line line;
-	struct buf why = { 0 };
+	struct buf why = {};
 
 	if (from->role != ROUTER_CLIENT || !from->access || names_has_left(&a->ends->names, dest.p, dest.len) ||
 	    wire_parse(&line, text, len) || line.msg_id.kind == WIRE_ABSENT || line.in_reply_to.kind != WIRE_ABSENT)

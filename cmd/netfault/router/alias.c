@@ -48,7 +48,7 @@ bool alias_track_request(struct router_end *from, const char *line, size_t len, 
 {
 	static const char member[] = "\",\"msg_id\":";
 	const char *type = message_type_at(line, len, dest_end), *end = line + len;
-	const char *p = type ? memchr(type, '"', (size_t)(end - type)) : NULL;
+	const char *p = type ? memchr(type, '"', (size_t)(end - type)) : nullptr;
 	uint64_t id;
 
 	if (!p || (size_t)(end - p) <= strlen(member) || memcmp(p, member, strlen(member)) != 0) {
@@ -76,7 +76,7 @@ static struct wire_text alias_of(struct aliases *a, uint64_t tag, struct wire_te
 /* Returns the client with this tag, if it has an alias for the name. */
 static struct router_end *aliased(struct aliases *a, uint64_t tag, struct wire_text name)
 {
-	return tag ? ends_find(a->ends, alias_of(a, tag, name)) : NULL;
+	return tag ? ends_find(a->ends, alias_of(a, tag, name)) : nullptr;
 }
 
 static uint64_t tag_of(struct aliases *a, struct router_end *e)

@@ -65,7 +65,7 @@ struct router_end *any_node(struct ends *ends, struct router_end *client)
 	for (size_t i = ends->here; i < ends->nodes && !ends->single.count; i++)
 		if (ends->node[i]->up && !ends->node[i]->is_group)
 			return ends->node[i];
-	return NULL;
+	return nullptr;
 }
 
 void any_examine_reply(struct router_end *client, struct router_end *by, const char *line, size_t len, const char *dest_end)
@@ -76,7 +76,7 @@ void any_examine_reply(struct router_end *client, struct router_end *by, const c
 		return;
 	/* Clients share the cursor, so the first pick may be the same node again.  The initial members may all have left. */
 	for (int i = 0; i < 2 && *at == by; i++)
-		*at = one_of(by->in, NULL, RANK_JOINED);
+		*at = one_of(by->in, nullptr, RANK_JOINED);
 }
 
 static bool may_name_member(struct wire_text type)
@@ -110,7 +110,7 @@ const char *any_readdress(struct buf *copy, const char *line, size_t *len, struc
 		buf_puts(b, dest_in_group(line, *len, rest, member));
 		buf_add(b, rest, (size_t)(end + 1 - rest));
 	} else if (!message_parse(&parsed, line, *len)) {       /* dest had an escape */
-		message_compose(b, parsed.src, wire_text_of(dest_in_group(line, *len, NULL, member)), parsed.body);
+		message_compose(b, parsed.src, wire_text_of(dest_in_group(line, *len, nullptr, member)), parsed.body);
 	}
 	*len = b->len - 1;
 	return b->at;

@@ -9,7 +9,7 @@
 
 #include "cmd/netfault/router/ends.h"
 
-/* Returns the node for a client's line to "*", or NULL if none is up. */
+/* Returns the node for a client's line to "*", or nullptr if none is up. */
 struct router_end *any_node(struct ends *, struct router_end *client);
 /* For a local group, returns the node that serves it, which is up if any is.  Returns any other end itself. */
 struct router_end *any_serving(struct router_end *);

@@ -36,7 +36,7 @@ struct traffic_link *deliver_trace(struct delivery *d, struct wire_text src, str
 	struct traffic_link *link;
 
 	if (!d->ends->network->trace)
-		return NULL;
+		return nullptr;
 	run_update_clock(d->ends->run);
 	link = traffic_link(d->ends->network->traffic, src, dest);
 	traffic_tell(d->ends->network->traffic, d->ends->run->now_ns, link, line, len);
@@ -49,7 +49,7 @@ static void send_own(struct delivery *d, struct router_end *to, const char *src,
 {
 	struct traffic_link *link = deliver_trace(d, wire_text_of(src), dest, d->line.at, d->line.len - 1);
 
-	(void)deliver_line(d, link, to, NULL, d->line.at, d->line.len - 1);
+	(void)deliver_line(d, link, to, nullptr, d->line.at, d->line.len - 1);
 }
 
 static void send_to_client(struct delivery *d, struct wire_text name)

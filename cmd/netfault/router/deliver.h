@@ -14,17 +14,17 @@ struct delivery {
 	struct losses *losses;
 	struct aliases *aliases;
 	struct buf line;                /* netfault's own line, while it is built and sent */
-	/* Rewrites the lines for a local node.  The result is valid until the next call.  May be NULL. */
+	/* Rewrites the lines for a local node.  The result is valid until the next call.  May be nullptr. */
 	const char *(*stamp)(void *owner, const char *lines, size_t *len);
 	void *owner;
 };
 
 /* Delivers a batch to an end that is up and has no alias.  The caller counts a loss. */
 enum router_loss deliver_lines(struct delivery *, struct router_end *to, struct router_end *from, const char *lines, size_t len);
-/* Delivers one line, whose newline is line[len].  A loss is counted and, unless the link is NULL, traced. */
+/* Delivers one line, whose newline is line[len].  A loss is counted and, unless the link is nullptr, traced. */
 enum router_loss deliver_line(struct delivery *, struct traffic_link *, struct router_end *to, struct router_end *from,
 			      const char *line, size_t len);
-/* Traces a line that bypasses the faults.  Returns its link, or NULL if there is no trace. */
+/* Traces a line that bypasses the faults.  Returns its link, or nullptr if there is no trace. */
 struct traffic_link *deliver_trace(struct delivery *, struct wire_text src, struct wire_text dest, const char *line, size_t len);
 
 /* Starts `line`, and returns it for the fields of the body. */

@@ -36,13 +36,13 @@ enum router_loss {
 struct router_end;
 
 struct end_ops {
-	/* Accepts whole lines while the end is up.  `from` is NULL for netfault itself, or for a sender that has left. */
+	/* Accepts whole lines while the end is up.  `from` is nullptr for netfault itself, or for a sender that has left. */
 	enum router_loss (*put)(struct router_end *to, struct router_end *from, const char *lines, size_t len);
 	/* Local nodes and TCP servers: applies a fault such as a crash or a pause.  It must not issue another order. */
 	void (*apply_fault)(struct router_end *, const struct fault_order *);
-	/* Local nodes: returns why a client's request for a crash or a restart is refused, or NULL. */
+	/* Local nodes: returns why a client's request for a crash or a restart is refused, or nullptr. */
 	const char *(*refuse)(struct router_end *, enum fault_kind);
-	/* Stops reading from the sender until the receiver has caught up.  NULL if the sender never waits. */
+	/* Stops reading from the sender until the receiver has caught up.  nullptr if the sender never waits. */
 	void (*throttle)(struct router_end *sender, struct router_end *receiver);
 };
 
@@ -56,10 +56,10 @@ struct end_alias {
 };
 
 struct router_end {
-	const struct end_ops *ops;      /* never NULL for the owner of a name */
+	const struct end_ops *ops;      /* never nullptr for the owner of a name */
 	enum router_role role;
 	enum access access;             /* the rules that apply to its lines */
-	const char *name;               /* NULL for a client that is not a process */
+	const char *name;               /* nullptr for a client that is not a process */
 	char *label;                    /* in messages: "node 'n1'", "stdin" */
 	bool up;                        /* lines can be delivered to it */
 	uint64_t lines, malformed;      /* lines that it wrote; how many of them were malformed */
@@ -68,7 +68,7 @@ struct router_end {
 	size_t index;                   /* of a local node, in the order of the options */
 	bool is_group;                  /* the name stands for several nodes; one gets each line */
 	struct router_group *stands_for;        /* those nodes, if they are local */
-	struct router_group *in;        /* NULL: the end is a group itself */
+	struct router_group *in;        /* nullptr: the end is a group itself */
 	bool outside;                   /* --members does not list it */
 	bool has_peers;                 /* it has sent a line to another node, which a node that waits to join does not */
 	bool warned_partial;            /* its missing final newline has been reported */
@@ -94,7 +94,7 @@ static inline enum router_loss end_loss(const struct router_end *e)
 	return e->role == ROUTER_CLIENT ? LOSS_LEFT : LOSS_DOWN;
 }
 
-/* Classifies a name for the access rules.  `owner` may be NULL. */
+/* Classifies a name for the access rules.  `owner` may be nullptr. */
 static inline enum access_name end_classify(const struct router_end *owner, struct wire_text name)
 {
 	if (owner && end_owns(owner, name))

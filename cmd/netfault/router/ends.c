@@ -57,7 +57,7 @@ static void nodes_changed(struct ends *ends)
 	/* Sorting makes all hosts send the same node_ids, whatever the order of their options. */
 	if (ends->nodes > ends->here)
 		qsort(ends->listed, ends->nodes, sizeof(struct router_end *), by_name);
-	ends->any = groups ? &ends->group[0].end : NULL;
+	ends->any = groups ? &ends->group[0].end : nullptr;
 	for (size_t i = ends->here; i < ends->nodes; i++) {
 		others |= !ends->node[i]->is_group;
 		groups += ends->node[i]->is_group;
@@ -66,7 +66,7 @@ static void nodes_changed(struct ends *ends)
 	}
 	ends->unclear = !others && groups > 1;
 	if (others || groups > 1)
-		ends->any = NULL;
+		ends->any = nullptr;
 }
 
 /* Local nodes are added in the order of their groups, after those that are in no group. */
@@ -76,7 +76,7 @@ static struct router_group *group_of(struct ends *ends, const struct router_end 
 	size_t i = ends->run->options->topology.groups;
 
 	if (e->is_group)
-		return NULL;
+		return nullptr;
 	if (e->role != ROUTER_NODE)
 		return &ends->single;
 	while (i && at < ends->group[i - 1].node)

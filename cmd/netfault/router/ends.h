@@ -55,7 +55,7 @@ void ends_close(struct ends *);
  */
 void ends_add(struct ends *, struct router_end *);
 /* Adds a peer during the run.  Returns false if there are too many names. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool ends_add_peer(struct ends *, struct router_end *);
 /* The caller frees the label.  If the peer sends more lines, the caller must call names_forget before freeing it. */
 void ends_remove_peer(struct ends *, struct router_end *);
@@ -64,14 +64,14 @@ void ends_trace_change(const struct ends *, const char *name, bool is_removed);
 /* Call when a peer is down, because the clients behind it may move to another host. */
 void ends_keep_own_name(struct ends *, struct router_end *);
 /* Returns false if there are too many names. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool ends_add_proxy(struct ends *, struct router_proxy *);
 void ends_remove_proxy(struct ends *, const struct router_proxy *);
 
 /* Returns a label such as "node 'n1'".  The caller frees it. */
 char *ends_label(const char *what, const char *name);
 
-/* Returns the owner of the name, or NULL. */
+/* Returns the owner of the name, or nullptr. */
 static inline struct router_end *ends_find(const struct ends *ends, struct wire_text name)
 {
 	return names_find(&ends->names, name.p, name.len);

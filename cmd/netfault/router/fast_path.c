@@ -31,7 +31,7 @@ static void flush_batch(struct router *r, struct router_end *from, struct batch 
 }
 
 /*
- * Looks up a dest that is not cached, and ends the batch unless the dest is another name of its end.  Returns NULL if the line got
+ * Looks up a dest that is not cached, and ends the batch unless the dest is another name of its end.  Returns nullptr if the line got
  * an error reply or was counted as lost.
  */
 static struct router_end *resolve_dest(struct router *r, struct router_end *from, const char *line, size_t len, struct wire_text dest,
@@ -42,7 +42,7 @@ static struct router_end *resolve_dest(struct router *r, struct router_end *from
 
 	if (!to || to != batch->to || !to->up || to->is_group)
 		flush_batch(r, from, batch, line);
-	last->group = to && to->is_group ? to : NULL;
+	last->group = to && to->is_group ? to : nullptr;
 	if (last->group)
 		return any_serving(to);
 	if (to)
@@ -56,7 +56,7 @@ static struct router_end *resolve_dest(struct router *r, struct router_end *from
 	else if (!admit_reject_unknown_dest(&r->admission, from, line, len, dest) && (who = losses_unknown_dest(&r->losses, dest)))
 		run_warn(r->run, "%s: line %ju is for '%.*s', %s", from->label, (uintmax_t)from->lines,
 			 (int)dest.len, dest.p, who);
-	return NULL;
+	return nullptr;
 }
 
 /* True if the fast access check accepts the line. */
@@ -80,7 +80,7 @@ static void put_to_group(struct router *r, struct router_end *from, const char *
 			 const struct lookups *last)
 {
 	line = any_readdress(&r->for_any, line, &len, dest);
-	if (deliver_line(&r->delivery, NULL, last->to, from, line, len) != ROUTER_DELIVERED)
+	if (deliver_line(&r->delivery, nullptr, last->to, from, line, len) != ROUTER_DELIVERED)
 		path_refuse_for_group(&r->delivery, last->group->name, line, len);
 }
 

@@ -4,7 +4,7 @@
 
 static struct traffic_link *link_of(struct filter *f, struct traffic *traffic, const char *line, size_t len)
 {
-	struct wire_text src = { 0 }, dest = { 0 };
+	struct wire_text src = {}, dest = {};
 	struct wire_line parsed;
 
 	if (len && *line == '{' && !path_scan_names(line, len, &src, &dest) && !wire_parse(&parsed, line, len)) {
@@ -31,7 +31,7 @@ void filter_lines(struct filter *f, struct delivery *d, const char *lines, const
 		struct traffic_link *link = link_of(f, traffic, lines, len);
 
 		if (traffic_send(traffic, d->ends->run->now_ns, link, lines, len))
-			(void)deliver_line(d, link, f->end, NULL, lines, len);
+			(void)deliver_line(d, link, f->end, nullptr, lines, len);
 		lines += len + 1;
 	}
 }

@@ -5,7 +5,7 @@
 #include "cmd/netfault/router/deliver.h"
 
 struct filter {
-	struct router_end *end;         /* sends and receives every line; NULL if the run has nodes */
+	struct router_end *end;         /* sends and receives every line; nullptr if the run has nodes */
 	struct traffic_link *unnamed;   /* the link from "in" to "out", once it is used */
 };
 

@@ -23,10 +23,10 @@ const char *losses_unknown_dest(struct losses *l, struct wire_text dest)
 	bool left = names_has_left(&l->ends->names, dest.p, dest.len);
 
 	if (l->closing)
-		return NULL;
+		return nullptr;
 	l->count[left ? LOSS_LEFT : LOSS_UNKNOWN_DEST]++;
 	if (left || l->count[LOSS_UNKNOWN_DEST] > 1)
-		return NULL;
+		return nullptr;
 	if (l->ends->run->options->topology.is_hub)
 		return "which has not connected yet";
 	return l->ends->unclear && wire_text_is(dest, "*") ? "which could be any of several groups"
@@ -48,7 +48,7 @@ void losses_report(struct losses *l)
 		[LOSS_DOWN] = "for nodes that were down", [LOSS_QUEUE] = "for those that did not read",
 		[LOSS_NO_MESSAGE] = "that were no messages", [LOSS_REFUSED] = "that were refused",
 	};
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	l->count[LOSS_QUEUE] += l->ends->network->traffic->overflowed;
 	/* Packets to a host that is down are part of a normal run. */

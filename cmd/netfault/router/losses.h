@@ -20,7 +20,7 @@ struct losses {
 void losses_malformed(struct losses *, struct router_end *from, const char *why);
 /* Counts a further line, which the end has not completed. */
 void losses_incomplete(struct losses *, struct router_end *from);
-/* Counts a line for an unknown name.  Returns a description of the name if the line is to be logged, else NULL. */
+/* Counts a line for an unknown name.  Returns a description of the name if the line is to be logged, else nullptr. */
 const char *losses_unknown_dest(struct losses *, struct wire_text dest);
 /* Logs that a node's last output lacks a newline.  Call it when the output ends or a reply is overdue. */
 void losses_warn_partial_line(struct losses *, struct router_end *from);

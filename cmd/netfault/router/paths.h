@@ -25,7 +25,7 @@ static inline bool path_has_field(const char *line, size_t len, const char *dest
 		if (quote && quote[1] == ',' && (size_t)(end - quote) > name_len + 2 && !memcmp(quote + 2, name, name_len))
 			return true;
 	}
-	return memmem(line, len, name, name_len) != NULL;
+	return memmem(line, len, name, name_len) != nullptr;
 }
 
 #define PATH_HAS_FIELD(line, len, dest_end, name) path_has_field(line, len, dest_end, name, sizeof(name) - 1)

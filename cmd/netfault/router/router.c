@@ -51,7 +51,7 @@ void router_close(struct router *r)
 /* Returns the link's destination. A node keeps its name and is cached. A client is looked up each time. */
 static struct router_end *end_of(struct router *r, struct traffic_link *link, struct wire_text dest)
 {
-	struct router_end *to = link ? link->of : NULL;
+	struct router_end *to = link ? link->of : nullptr;
 
 	if (to)
 		return to;
@@ -82,14 +82,14 @@ static bool deliver(struct router *r, struct traffic_link *link, struct wire_tex
 	if (to->alias.tag)
 		to = alias_recipient(&r->aliases, to, dest, line, len);
 	is_delivered = deliver_line(&r->delivery, link, to, from, line, len) == ROUTER_DELIVERED;
-	if (to->role == ROUTER_CLIENT && to->up && PATH_HAS_FIELD(line, len, NULL, "\"in_reply_to\"")) {
+	if (to->role == ROUTER_CLIENT && to->up && PATH_HAS_FIELD(line, len, nullptr, "\"in_reply_to\"")) {
 		to->replies += r->run->options->lockstep ? is_delivered : !link;
-		path_note_reply(to, from, line, len, NULL);
+		path_note_reply(to, from, line, len, nullptr);
 	}
 	if (!is_delivered)
 		return false;
 	if (from && from->role == ROUTER_CLIENT)
-		from->requests += PATH_HAS_FIELD(line, len, NULL, "\"msg_id\"");
+		from->requests += PATH_HAS_FIELD(line, len, nullptr, "\"msg_id\"");
 	return true;
 }
 
@@ -98,7 +98,7 @@ void router_arrival(struct router *r)
 	const struct traffic_message *m = traffic_take(r->traffic, r->run->now_ns);
 
 	if (m && r->filter.end)
-		(void)deliver_line(&r->delivery, m->copy.link, r->filter.end, NULL, m->line, m->len);
+		(void)deliver_line(&r->delivery, m->copy.link, r->filter.end, nullptr, m->line, m->len);
 	else if (m)
 		deliver(r, m->copy.link, m->copy.link->names.src, m->copy.link->names.dest, m->line, m->len);
 }
@@ -111,7 +111,7 @@ struct sending {
 	struct wire_text src, dest;     /* the names of its link */
 	struct wire_text line;
 	bool is_request;
-	struct router_end *group;       /* owes the sender an error if the line is lost; or NULL */
+	struct router_end *group;       /* owes the sender an error if the line is lost; or nullptr */
 };
 
 /* The error is the reply that the client waits for. */
@@ -144,13 +144,13 @@ static void before_faults(struct router *r, const struct sending *s, struct traf
 	if (to && to->alias.tag)
 		to = alias_recipient(&r->aliases, to, s->dest, s->line.p, s->line.len);
 	if (to && to->role == ROUTER_CLIENT)
-		to->replies += PATH_HAS_FIELD(s->line.p, s->line.len, NULL, "\"in_reply_to\"");
+		to->replies += PATH_HAS_FIELD(s->line.p, s->line.len, nullptr, "\"in_reply_to\"");
 }
 
 /* Delivers the line, unless a fault drops or delays it. */
 static void transmit(struct router *r, struct sending *s)
 {
-	struct traffic_link *link = NULL;
+	struct traffic_link *link = nullptr;
 
 	if (!traffic_idle(r->traffic)) {
 		const size_t in_flight = r->traffic->bytes;
@@ -162,7 +162,7 @@ static void transmit(struct router *r, struct sending *s)
 			return;
 		/* A duplicate may still arrive, so the loss of this copy decides nothing. */
 		if (r->traffic->bytes > in_flight)
-			s->group = NULL;
+			s->group = nullptr;
 	}
 	if (!deliver(r, link, s->src, s->dest, s->line.p, s->line.len) && s->group)
 		refuse_for_group(r, s, s->group);
@@ -174,7 +174,7 @@ static bool track_request(const struct router *r, const struct sending *s)
 
 	if (s->from->role != ROUTER_CLIENT || ends_find(&r->ends, s->src) != s->from)
 		return false;
-	return alias_track_request(s->from, s->line.p, s->line.len, is_slice ? s->dest.p + s->dest.len : NULL);
+	return alias_track_request(s->from, s->line.p, s->line.len, is_slice ? s->dest.p + s->dest.len : nullptr);
 }
 
 static void send_line(struct router *r, struct router_end *from, struct wire_text src, struct wire_text dest, struct wire_text line)
@@ -221,7 +221,7 @@ void router_too_long(struct router *r, struct router_end *from)
 /* A node's line that is not JSON is usually debug output. */
 static void report_malformed(struct router *r, struct router_end *from, const char *line, size_t len, const char *error)
 {
-	struct buf why = { 0 };
+	struct buf why = {};
 
 	buf_puts(&why, error);
 	if (len && r->quotes_malformed && from->role == ROUTER_NODE && !from->malformed) {

@@ -18,7 +18,7 @@
 struct router_hooks {
 	/* Consumes the lines for `net`.  With `may_hold`, it also sees all other lines before their dest is resolved. */
 	bool (*intercept)(void *owner, struct router_end *from, struct wire_text src, struct wire_text dest, struct wire_text line);
-	/* Sees a line before the faults, and may route it again later.  `to` may be a group.  The hook may be NULL. */
+	/* Sees a line before the faults, and may route it again later.  `to` may be a group.  The hook may be nullptr. */
 	bool (*hold)(void *owner, struct router_end *from, struct router_end *to, struct wire_text line);
 	void *owner;
 };

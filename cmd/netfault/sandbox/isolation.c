@@ -45,7 +45,7 @@ bool isolation_unshare(int kinds)
 			       !path_write("/proc/self", "uid_map", user, strlen(user)) ||
 			       !path_write("/proc/self", "gid_map", group, strlen(group))))
 		return false;
-	return !mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
+	return !mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr);
 }
 
 static bool unshare_all(void)
@@ -66,7 +66,7 @@ static int in_child(void (*function)(void *), void *with)
 static void probe(void *directory)
 {
 	close(STDERR_FILENO);
-	_exit(unshare_all() && !mount(directory, directory, NULL, MS_BIND | MS_REC, NULL) ? 0 : EPERM);
+	_exit(unshare_all() && !mount(directory, directory, nullptr, MS_BIND | MS_REC, nullptr) ? 0 : EPERM);
 }
 
 bool isolation_probe(void)
@@ -87,7 +87,7 @@ struct mentions { struct buf commands, functions; };
 
 static bool has_word(const struct buf *list, const char *word)
 {
-	for (const char *at = NULL; (at = buf_next_string(list, at));)
+	for (const char *at = nullptr; (at = buf_next_string(list, at));)
 		if (!strcmp(at, word))
 			return true;
 	return false;
@@ -150,9 +150,9 @@ static void scan_text(struct mentions *m, const char *text, int depth)
 /* Lists the mentioned programs of which hosts, with this PATH, get another one than the caller. */
 static void list_hidden(struct buf *list, const struct mentions *m, const char *path)
 {
-	for (const char *word = NULL; (word = buf_next_string(&m->commands, word));) {
-		const char *wanted = has_word(&m->functions, word) ? NULL : program_find(word, getenv("PATH"));
-		const char *found = wanted ? program_find(word, path) : NULL;
+	for (const char *word = nullptr; (word = buf_next_string(&m->commands, word));) {
+		const char *wanted = has_word(&m->functions, word) ? nullptr : program_find(word, getenv("PATH"));
+		const char *found = wanted ? program_find(word, path) : nullptr;
 		struct stat one, other;
 
 		if (found && !stat(wanted, &one) && !stat(found, &other) && S_ISREG(one.st_mode) &&
@@ -165,8 +165,8 @@ void isolation_check(const struct net_options *o)
 {
 	const char *known = getenv(ISOLATION_ENV);
 	const char *path = scratch_text("%s:" SYSTEM_PATH, dirname(scratch_text("%s", program_simtime())));
-	struct mentions mentions = { 0 };
-	struct buf hidden = { 0 };
+	struct mentions mentions = {};
+	struct buf hidden = {};
 
 	isolated = isolation_probe();
 	if (known)
@@ -203,7 +203,7 @@ static void need(const char *path, size_t first)
 	for (size_t i = first; i < PRIVATES; i++) {
 		const size_t len = strlen(private[i]);
 		const int n = strncmp(path, private[i], len) ? 0 : (int)strcspn(path + len, "/");
-		const char *entry = n ? scratch_text("%zu/%.*s", i, n, path + len) : NULL;
+		const char *entry = n ? scratch_text("%zu/%.*s", i, n, path + len) : nullptr;
 
 		if (n && strncmp(path + len, "..", (size_t)n) != 0 && !access(path, F_OK) &&
 		    !(needed.len && memmem(needed.at, needed.len, entry, (size_t)n + 3)))
@@ -222,8 +222,8 @@ static void add_programs(const char *directory)
 {
 	const bool below = !strncmp(directory, scratch_text("%s/", home), strlen(home) + 1);
 	const char *seen = below ? scratch_text("%s/home%s", root, directory + strlen(home)) : directory;
-	DIR *d = strstr(":" SYSTEM_PATH ":", scratch_text(":%s:", directory)) ? NULL : opendir(directory);
-	struct buf word = { 0 };
+	DIR *d = strstr(":" SYSTEM_PATH ":", scratch_text(":%s:", directory)) ? nullptr : opendir(directory);
+	struct buf word = {};
 	int fd;
 
 	if (!d)
@@ -244,7 +244,7 @@ static void add_programs(const char *directory)
 static char *rewrite(const char *word, bool argument, const char *judge)
 {
 	const char *stops = access(word, F_OK) ? SEPARATORS : "";
-	struct buf out = { 0 };
+	struct buf out = {};
 
 	for (const char *at = word, *end = at; end == word || end[-1]; at = ++end) {
 		const char *path = scratch_text("%.*s", (int)((end += strcspn(at, stops)) - at), at);
@@ -312,7 +312,7 @@ static void must(bool done, const char *what)
 static void bind_to(const char *from, const char *to)
 {
 	(void)!(access(scratch_text("%s/", from), F_OK) ? mknod(to, S_IFREG | 0600, 0) : mkdir(to, 0755));
-	must(!mount(from, to, NULL, MS_BIND | MS_REC, NULL) || errno == ENOENT, from);
+	must(!mount(from, to, nullptr, MS_BIND | MS_REC, nullptr) || errno == ENOENT, from);
 }
 
 static const char *own(const struct isolation_host *host, int i)
@@ -322,7 +322,7 @@ static const char *own(const struct isolation_host *host, int i)
 
 static void enter_mounts(const struct isolation_host *host)
 {
-	glob_t found = { 0 };
+	glob_t found = {};
 
 	umask(0);
 	must(unshare_all() && !chdir(scratch_path(".")), host->name);
@@ -331,11 +331,11 @@ static void enter_mounts(const struct isolation_host *host)
 	bind_to(home, "home");
 	if (!host->has_scratch)
 		bind_to(home, "run");
-	mount("mqueue", "/dev/mqueue", "mqueue", 0, NULL);
+	mount("mqueue", "/dev/mqueue", "mqueue", 0, nullptr);
 	for (int i = 0; i < PRIVATES; i++)
 		mkdir(own(host, i), 01777);
 	/* Packages expect their directory in /run to exist. */
-	glob("/run/*/", 0, NULL, &found);
+	glob("/run/*/", 0, nullptr, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++)
 		mkdir(scratch_text("%s%s", own(host, 0), found.gl_pathv[i] + strlen("/run")), 01777);
 	bind_to(".", scratch_text("%s/netfault", own(host, 0)));
@@ -343,7 +343,7 @@ static void enter_mounts(const struct isolation_host *host)
 		bind_to(scratch_text("%s%s", private[*at - '0'], at + 2),
 			scratch_text("%s%s", own(host, *at - '0'), at + 1));
 	for (int i = 0; i < PRIVATES; i++)
-		must(!mount(own(host, i), private[i], NULL, MS_BIND | MS_REC, NULL) || errno == ENOENT, private[i]);
+		must(!mount(own(host, i), private[i], nullptr, MS_BIND | MS_REC, nullptr) || errno == ENOENT, private[i]);
 	must(!chdir(ISOLATION_RUN), root);
 }
 
@@ -380,7 +380,7 @@ void isolation_enter(const struct isolation_host *host)
 const char *isolation_private_directory(const struct isolation_host *host, size_t i, const char **seen)
 {
 	if (!isolated || IN_MEMORY + i >= PRIVATES)
-		return NULL;
+		return nullptr;
 	*seen = private[IN_MEMORY + i];
 	return scratch_path(own(host, IN_MEMORY + (int)i));
 }

@@ -31,7 +31,7 @@ void isolation_check(const struct net_options *);
 
 /*
  * Prepares the scratch directory for the hosts of a run, and returns its path as they see it.  `directory` is their
- * working directory, or NULL for netfault's own.
+ * working directory, or nullptr for netfault's own.
  */
 const char *isolation_open(const char *directory);
 /* Rewrites the paths of input files in a host's command.  Call it before any host starts, and can create files. */
@@ -43,7 +43,7 @@ void isolation_enter(const struct isolation_host *);
 
 /*
  * Lists the host's private directories that survive a power cut.  Returns the real path of directory i, and sets `seen` to its path
- * on the host.  Returns NULL after the last.
+ * on the host.  Returns nullptr after the last.
  */
 const char *isolation_private_directory(const struct isolation_host *, size_t i, const char **seen);
 

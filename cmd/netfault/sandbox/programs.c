@@ -30,7 +30,7 @@ const char *program_find(const char *program, const char *path)
 {
 	int why = ENOENT;
 
-	for (const char *end; path; path = *end ? end + 1 : NULL) {
+	for (const char *end; path; path = *end ? end + 1 : nullptr) {
 		const char *file = scratch_text("%.*s/%s", (int)((end = strchrnul(path, ':')) - path), path, program);
 
 		if (!access(file, X_OK))
@@ -38,5 +38,5 @@ const char *program_find(const char *program, const char *path)
 		why = errno == EACCES ? EACCES : why;
 	}
 	errno = why;
-	return NULL;
+	return nullptr;
 }

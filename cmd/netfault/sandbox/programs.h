@@ -8,7 +8,7 @@
 char *program_simtime(void);
 /* Exits with this status if simtime is missing. */
 void program_require_simtime(enum exit_status);
-/* Returns the program's file in this PATH, valid until scratch_remove, or NULL with errno set as by execvp. */
+/* Returns the program's file in this PATH, valid until scratch_remove, or nullptr with errno set as by execvp. */
 const char *program_find(const char *program, const char *path);
 
 #endif

@@ -15,7 +15,7 @@ const char *scratch_path(const char *name);
 const char *scratch_root(void);         /* the directory itself */
 /* As scratch_path, and creates an empty directory there. */
 const char *scratch_fresh(const char *name);
-__attribute__((format(printf, 1, 2)))
+[[gnu::format(printf, 1, 2)]]
 char *scratch_text(const char *fmt, ...);       /* formats a text that is valid until scratch_remove */
 void scratch_remove(void);
 /* Copies a file to a stream.  The caller checks the stream for errors. */

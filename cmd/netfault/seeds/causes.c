@@ -80,7 +80,7 @@ static void put_cause(struct buf *b, const struct cause *c, const struct seeds_r
 
 void causes_print(FILE *out, const struct causes *all, const struct seeds_range *range, uint64_t finished)
 {
-	struct buf rows = { 0 };
+	struct buf rows = {};
 	uint64_t failed = 0;
 
 	for (size_t i = 0; i < all->count; i++) {

@@ -67,7 +67,7 @@ void commands_add_debug(struct report *page, const struct recipe *failing, const
 	else if (!recipe_find(&r, "until"))
 		recipe_add(&r, "until", "8760h");
 	duration_write(until, at_ns - f->ready_ns);
-	recipe_add(&r, "stop", NULL);
+	recipe_add(&r, "stop", nullptr);
 	recipe_add(&r, "until", until);
 	add_row(page, "debug", r, inputs);
 }
@@ -88,7 +88,7 @@ static void add_counts(struct report *page, const struct regression *found)
 void commands_add_regression(struct report *page, const struct run_inputs *inputs, const struct regression *found)
 {
 	struct recipe r = { .argv = found->recipe.argv };
-	struct buf seeds = { 0 };
+	struct buf seeds = {};
 
 	if (found->tried)
 		add_counts(page, found);

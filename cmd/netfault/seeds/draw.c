@@ -93,7 +93,7 @@ static void choose_nemesis(const struct net_setup *o, bool chains, struct recipe
 	const struct fault_options *fault = &o->options.faults.model;
 	struct rng rng = { fault_stream(r->seed, "seeds", "", 0, "", 0), 0 };
 	char every[DURATION_BYTES];
-	struct buf kinds = { 0 };
+	struct buf kinds = {};
 
 	if (!fault->nemesis)
 		return;
@@ -136,19 +136,19 @@ static void parse_line(struct recipe *r, const char *line)
 	else if (!strcmp(line, "--start=now"))
 		recipe_add(r, "start", date_now());
 	else if (!strncmp(line, "--", 2))
-		recipe_add(r, line + 2, NULL);
+		recipe_add(r, line + 2, nullptr);
 	else if (*line)
 		die(EXIT_USAGE, "--draw: '%s' must be --OPTION, --OPTION=ARGUMENT or a fault", line);
 }
 
 static void run_draw_command(const struct seeds_options *o, const char *seed, struct recipe *r)
 {
-	struct buf printed = { 0 };
+	struct buf printed = {};
 	char *rest;
 
 	setenv("FAULTLINE_SEED", seed, 1);
-	if (!shell_reads(NULL, o->draw, "draw", &printed)) {
-		const char *fault = script_fault_of_command(o->draw, NULL);
+	if (!shell_reads(nullptr, o->draw, "draw", &printed)) {
+		const char *fault = script_fault_of_command(o->draw, nullptr);
 
 		die(EXIT_USAGE, "--draw '%s' fails for seed %s%s%s", o->draw, seed,
 		    fault ? ": " : "", fault ? fault : "");
@@ -175,7 +175,7 @@ static void embed_plans(struct recipe *r, const struct net_setup *net)
 
 struct recipe recipe_for_seed(const struct seeds_options *o, uint64_t seed)
 {
-	struct recipe r = { .seed = seed, .argv = o->net->options.topology.argv }, drawn = { .argv = NULL };
+	struct recipe r = { .seed = seed, .argv = o->net->options.topology.argv }, drawn = { .argv = nullptr };
 	char number[32];
 
 	snprintf(number, sizeof(number), "%ju", (uintmax_t)seed);
@@ -188,7 +188,7 @@ struct recipe recipe_for_seed(const struct seeds_options *o, uint64_t seed)
 	if (recipe_find(&r, "workload"))
 		recipe_add(&r, "keep", "/dev/null");
 	else if (!recipe_find(&r, "scratch judge"))
-		recipe_add(&r, "scratch", NULL);
+		recipe_add(&r, "scratch", nullptr);
 	if (o->net->plan_is_piped)
 		embed_plans(&r, o->net);
 	if (o->draw)
@@ -208,7 +208,7 @@ static bool recipe_sets_delay(const struct recipe *r)
 	struct fault_order order;
 	struct plan_error error;
 
-	for (const char *word = NULL; (word = buf_next_string(&r->words, word));)
+	for (const char *word = nullptr; (word = buf_next_string(&r->words, word));)
 		sets |= modes_lists("link", word) && strstr(word, "delay=");
 	for (size_t at = 0, len; at < r->plan.len; at += len + 1) {
 		len = (size_t)((const char *)memchr(r->plan.at + at, '\n', r->plan.len - at) - (r->plan.at + at));

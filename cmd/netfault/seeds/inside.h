@@ -25,7 +25,7 @@ struct recipe {
 	uint64_t seed;
 	struct buf words;               /* options: NAME or NAME=ARGUMENT, each followed by a NUL */
 	struct buf plan;                /* faults, one per line; empty: no --plan */
-	char *const *argv;              /* the words after `--`, or NULL */
+	char *const *argv;              /* the words after `--`, or nullptr */
 };
 
 void recipe_release(struct recipe *);
@@ -38,9 +38,9 @@ void recipe_remove(struct recipe *, const char *name);
 /* Removes one occurrence of an option, counted from 0.  Returns false if there is none. */
 bool recipe_remove_one(struct recipe *, const char *name, size_t occurrence);
 size_t recipe_count(const struct recipe *, const char *name);
-/* Returns the argument of the option's last occurrence, or NULL if it is absent. */
+/* Returns the argument of the option's last occurrence, or nullptr if it is absent. */
 const char *recipe_find(const struct recipe *, const char *name);
-/* Adds or replaces a setting of --workload NAME[:SETTING=VALUE,...], if that option is present.  NULL removes the listed settings. */
+/* Adds or replaces a setting of --workload NAME[:SETTING=VALUE,...], if that option is present.  nullptr removes the listed settings. */
 void recipe_set(struct recipe *, const char *setting, const char *value);
 /* The same, but keeps a setting that is present. */
 void recipe_set_default(struct recipe *, const char *setting, const char *value);
@@ -106,11 +106,11 @@ void pool_open(struct pool *, unsigned jobs);
 void pool_hide(struct pool *);
 /* Returns the recipe of run i. The same `what` and i must give the same recipe. */
 typedef struct recipe pool_make(void *what, uint64_t i);
-/* True if the verdict of run i is a match. NULL matches every run. */
+/* True if the verdict of run i is a match. nullptr matches every run. */
 typedef bool pool_is(void *what, uint64_t i, const struct verdict *);
 /*
  * Returns the lowest matching run, or `count` if none matches. A match cancels only the later runs, so the result does
- * not depend on the number of jobs.  The verdict, zeroed or NULL, gets that of the match.  The caller releases its log.
+ * not depend on the number of jobs.  The verdict, zeroed or nullptr, gets that of the match.  The caller releases its log.
  */
 uint64_t pool_first(struct pool *, uint64_t count, pool_make *, pool_is *, void *what, struct verdict *);
 /*
@@ -186,7 +186,7 @@ struct run_size { size_t faults; uint64_t requests, until_ns; };
 struct shrunk {
 	uint64_t runs;                  /* runs used; 0: shrinking was not tried */
 	bool reduced;                   /* the recipe was replaced */
-	const char *obstacle;           /* why shrinking did not start or did not finish; or NULL */
+	const char *obstacle;           /* why shrinking did not start or did not finish; or nullptr */
 	struct run_size before, after;
 	struct regression regression;
 };
@@ -197,7 +197,7 @@ struct shrunk shrink(struct pool *, const struct seeds_options *, struct recipe 
 /* --- stage.c: a temporary directory in which the failing runs of a search keep their files --- */
 
 void stage_open(void);
-/* Returns the directory of run i, or NULL without a stage.  It is valid until the next call. */
+/* Returns the directory of run i, or nullptr without a stage.  It is valid until the next call. */
 const char *stage_path(uint64_t i);
 void stage_discard(uint64_t i);
 void stage_close(void);
@@ -211,7 +211,7 @@ void interrupt_print(const struct seeds_range *, int sig, struct progress *, con
 
 struct report;
 
-/* The kept files that a printed command reads.  Either may be NULL. */
+/* The kept files that a printed command reads.  Either may be nullptr. */
 struct run_inputs { char *plan, *input; };
 
 /* Appends the command of a recipe. */
@@ -225,7 +225,7 @@ void commands_add_regression(struct report *, const struct run_inputs *, const s
 
 /*
  * Keeps the run's files, and prints the command that reproduces it. `first` is the seed's verdict. `staged` has the files
- * of that run; if it is NULL, the run is repeated. Returns false if a system error has left the directory incomplete.
+ * of that run; if it is nullptr, the run is repeated. Returns false if a system error has left the directory incomplete.
  */
 bool report(struct pool *, const struct net_options *, const struct recipe *, const struct verdict *first,
 	    const char *staged, const struct shrunk *);

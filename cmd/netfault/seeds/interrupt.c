@@ -5,7 +5,7 @@ void interrupt_print(const struct seeds_range *range, int sig, struct progress *
 {
 	const size_t gaps_max = SEEDS_PARTS_MAX - range->parts;
 	const char *name = !sig ? "the end of --budget" : sig == SIGINT ? "SIGINT" : sig == SIGHUP ? "SIGHUP" : "SIGTERM";
-	struct buf passed = { 0 }, remaining = { 0 };
+	struct buf passed = {}, remaining = {};
 	uint64_t from = 0;
 
 	/* Unfinished runs at the end belong to the rest.  So do those for which --seeds has no room. */

@@ -150,7 +150,7 @@ struct extent items_read_trace(struct items *all, const char *path)
 {
 	struct trace_reader *r = trace_reader_open(path);
 	struct extent extent = { .requests = 0 };
-	struct buf nodes = { 0 };
+	struct buf nodes = {};
 	uint64_t ready_ns = 0;
 	struct trace_event e;
 
@@ -192,7 +192,7 @@ void items_add_late_ends(struct items *all, const struct net_setup *net, struct 
 
 void items_move_options(struct items *all, struct recipe *copy, const struct recipe *original)
 {
-	static const char *const faults[] = { "loss", "duplicate", "reorder", "corrupt", "truncate", "rate", NULL };
+	static const char *const faults[] = { "loss", "duplicate", "reorder", "corrupt", "truncate", "rate", nullptr };
 
 	all->has_link_options = recipe_find(original, "link");
 	for (const char *const *name = faults; *name; name++) {
@@ -230,7 +230,7 @@ static void put_request(const struct items *all, size_t i, struct buf *only)
 struct recipe items_put(const struct items *all, const struct recipe *base)
 {
 	struct recipe r = recipe_copy(base);
-	struct buf only = { 0 };
+	struct buf only = {};
 
 	for (size_t i = 0; i < all->count; i++) {
 		struct item item = all->item[i];

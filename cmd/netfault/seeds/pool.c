@@ -49,9 +49,9 @@ void pool_open(struct pool *p, unsigned jobs)
 	sigemptyset(&p->signals);
 	sigaddset(&p->signals, SIGCHLD);
 	for (size_t i = 0; i < sizeof(stop_signals) / sizeof(*stop_signals); i++)
-		if (!sigaction(stop_signals[i], NULL, &old) && old.sa_handler != SIG_IGN)
+		if (!sigaction(stop_signals[i], nullptr, &old) && old.sa_handler != SIG_IGN)
 			sigaddset(&p->signals, stop_signals[i]);
-	sigprocmask(SIG_BLOCK, &p->signals, NULL);
+	sigprocmask(SIG_BLOCK, &p->signals, nullptr);
 }
 
 /* --- The progress line --- */
@@ -112,10 +112,10 @@ static void pin(void *slot)
 	(void)!sched_setaffinity(0, sizeof(cpus), &cpus);
 }
 
-/* Returns pointers to the words, with NULL at the end.  The caller frees the array. */
+/* Returns pointers to the words, with nullptr at the end.  The caller frees the array. */
 static char **split_words(const struct buf *words)
 {
-	char **argv = NULL, *word = NULL;
+	char **argv = nullptr, *word = nullptr;
 	size_t count = 0, room = 0;
 
 	do {
@@ -134,10 +134,10 @@ static struct job start(const struct pool *p, size_t slot, uint64_t number, stru
 	};
 	char variable[sizeof(FAILURE_ENV "=") + PATH_BYTES], **argv;
 	struct spawn s = {
-		.program = "/proc/self/exe", .function = pin, .with = &slot, .more = (char *[]){ variable, NULL },
+		.program = "/proc/self/exe", .function = pin, .with = &slot, .more = (char *[]){ variable, nullptr },
 		.out = SPAWN_NULL, .err = j.log, .death_signal = SIGTERM,
 	};
-	struct buf words = { 0 };
+	struct buf words = {};
 
 	if (!write_all(j.plan, r.plan.at, r.plan.len))
 		die(EXIT_SYSTEM, "no memory for a plan: %s", strerror(errno));
@@ -145,7 +145,7 @@ static struct job start(const struct pool *p, size_t slot, uint64_t number, stru
 		recipe_add(&r, "plan", memfd_path(j.plan));
 	/* No run may touch the user's files.  The shrinking can remove the option that has implied a scratch directory. */
 	if (!recipe_find(&r, "scratch workload judge"))
-		recipe_add(&r, "scratch", NULL);
+		recipe_add(&r, "scratch", nullptr);
 	snprintf(variable, sizeof(variable), FAILURE_ENV "=%s", memfd_path(j.failure));
 	recipe_words(&words, &r);
 	s.argv = argv = split_words(&words);
@@ -226,7 +226,7 @@ void pool_raise(struct pool *p)
 	fflush(stdout);
 	signal(p->signal, SIG_DFL);
 	raise(p->signal);
-	sigprocmask(SIG_UNBLOCK, &p->signals, NULL);
+	sigprocmask(SIG_UNBLOCK, &p->signals, nullptr);
 }
 
 static void halt(struct pool *p, struct job *job, uint64_t next)
@@ -247,7 +247,7 @@ static void halt(struct pool *p, struct job *job, uint64_t next)
 /* Waits up to `ms` for a run to exit.  Returns false if a stop signal or the end of the budget has cancelled all runs. */
 static bool wait_for_signal(struct pool *p, struct job *job, uint64_t next, long ms)
 {
-	const int sig = sigtimedwait(&p->signals, NULL, &(struct timespec){ .tv_nsec = ms * 1000000 });
+	const int sig = sigtimedwait(&p->signals, nullptr, &(struct timespec){ .tv_nsec = ms * 1000000 });
 	const bool stops = sig > 0 && sig != SIGCHLD;
 	const bool aborts = stops && p->signal && monotonic_ns() > p->halted_ns + ECHO_NS;
 
@@ -344,7 +344,7 @@ bool pool_repeat(struct pool *p, const struct recipe *r, struct verdict *v)
 	do {
 		halted_ns = p->halted_ns;
 		p->until_ns = halted_ns ? monotonic_ns() + 3 * v->spent_ns + REPEAT_GRACE_NS : 0;
-		finished = !find_first(p, 1, copy, NULL, &own, v);
+		finished = !find_first(p, 1, copy, nullptr, &own, v);
 	} while (!finished && p->halted_ns != halted_ns);
 	p->until_ns = 0;
 	return finished;

@@ -12,10 +12,10 @@ const char *seeds_range_read(struct seeds_range *r, const char *text)
 	for (;; text++) {
 		uint64_t from, to;
 
-		text = digits_read(text, NULL, &from);
+		text = digits_read(text, nullptr, &from);
 		to = from;
 		if (text && *text == '-')
-			text = digits_read(text + 1, NULL, &to);
+			text = digits_read(text + 1, nullptr, &to);
 		if (!text || from > SEEDS_MAX || to > SEEDS_MAX)
 			return form;
 		if (to < from)
@@ -26,7 +26,7 @@ const char *seeds_range_read(struct seeds_range *r, const char *text)
 		r->part[r->parts++].to = to;
 		r->count += to - from + 1;
 		if (*text != ',')
-			return *text ? form : NULL;
+			return *text ? form : nullptr;
 	}
 }
 

@@ -35,7 +35,7 @@ void recipe_add(struct recipe *r, const char *name, const char *argument)
 
 bool recipe_remove_one(struct recipe *r, const char *name, size_t occurrence)
 {
-	for (char *w = buf_next_string(&r->words, NULL); w; w = buf_next_string(&r->words, w))
+	for (char *w = buf_next_string(&r->words, nullptr); w; w = buf_next_string(&r->words, w))
 		if (modes_lists(name, w) && !occurrence--) {
 			r->words.len -= strlen(w) + 1;
 			memmove(w, w + strlen(w) + 1, (size_t)(r->words.at + r->words.len - w));
@@ -48,7 +48,7 @@ size_t recipe_count(const struct recipe *r, const char *name)
 {
 	size_t count = 0;
 
-	for (char *w = buf_next_string(&r->words, NULL); w; w = buf_next_string(&r->words, w))
+	for (char *w = buf_next_string(&r->words, nullptr); w; w = buf_next_string(&r->words, w))
 		count += modes_lists(name, w);
 	return count;
 }
@@ -61,9 +61,9 @@ void recipe_remove(struct recipe *r, const char *name)
 
 const char *recipe_find(const struct recipe *r, const char *name)
 {
-	const char *found = NULL;
+	const char *found = nullptr;
 
-	for (char *w = buf_next_string(&r->words, NULL); w; w = buf_next_string(&r->words, w))
+	for (char *w = buf_next_string(&r->words, nullptr); w; w = buf_next_string(&r->words, w))
 		if (modes_lists(name, w))
 			found = strchr(w, '=') ? strchr(w, '=') + 1 : "";
 	return found;
@@ -72,7 +72,7 @@ const char *recipe_find(const struct recipe *r, const char *name)
 void recipe_set(struct recipe *r, const char *setting, const char *value)
 {
 	const char *had = recipe_find(r, "workload");
-	struct buf b = { 0 };
+	struct buf b = {};
 	size_t name_len;
 
 	if (!had)
@@ -94,7 +94,7 @@ void recipe_set_default(struct recipe *r, const char *setting, const char *value
 {
 	const char *at = recipe_find(r, "workload");
 
-	for (at = at ? strchr(at, ':') : NULL; at && !modes_lists(setting, at + 1);)
+	for (at = at ? strchr(at, ':') : nullptr; at && !modes_lists(setting, at + 1);)
 		at = strchr(at + 1, ',');
 	if (!at)
 		recipe_set(r, setting, value);
@@ -103,11 +103,11 @@ void recipe_set_default(struct recipe *r, const char *setting, const char *value
 uint64_t recipe_limit_load(struct recipe *r, uint64_t most_ns)
 {
 	uint64_t load_ns = 0, ns;
-	struct buf words = { 0 };
+	struct buf words = {};
 	char text[DURATION_BYTES];
 
-	for (char *w = buf_next_string(&r->words, NULL); w; w = buf_next_string(&r->words, w)) {
-		const char *at = modes_lists("client", w) ? strstr(w, "kvload ") : NULL, *rest = w;
+	for (char *w = buf_next_string(&r->words, nullptr); w; w = buf_next_string(&r->words, w)) {
+		const char *at = modes_lists("client", w) ? strstr(w, "kvload ") : nullptr, *rest = w;
 		int from = 0, to = 0;
 
 		while (at && !to && (at = strstr(at + 1, " --time")))
@@ -128,7 +128,7 @@ uint64_t recipe_limit_load(struct recipe *r, uint64_t most_ns)
 void recipe_words(struct buf *b, const struct recipe *r)
 {
 	buf_add(b, "netfault", sizeof("netfault"));
-	for (char *w = buf_next_string(&r->words, NULL); w; w = buf_next_string(&r->words, w))
+	for (char *w = buf_next_string(&r->words, nullptr); w; w = buf_next_string(&r->words, w))
 		buf_printf(b, "--%s%c", w, '\0');
 	if (r->argv)
 		buf_add(b, "--", sizeof("--"));
@@ -139,7 +139,7 @@ void recipe_words(struct buf *b, const struct recipe *r)
 void recipe_print(struct buf *b, const struct recipe *r, const char *plan)
 {
 	buf_puts(b, "netfault");
-	for (char *w = buf_next_string(&r->words, NULL); w; w = buf_next_string(&r->words, w)) {
+	for (char *w = buf_next_string(&r->words, nullptr); w; w = buf_next_string(&r->words, w)) {
 		size_t len = strcspn(w, "=");
 
 		if (modes_lists("node", w))

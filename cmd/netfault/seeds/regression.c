@@ -52,7 +52,7 @@ struct regression regression_find(struct pool *p, struct recipe recipe, const st
 	struct regression r = { .recipe = recipe };
 
 	for (; t.batch_start < most && r.failed < FAILURES_WANTED && monotonic_ns() < p->until_ns; t.batch_start += BATCH) {
-		(void)pool_first(p, least(BATCH, most - t.batch_start), make, record, &t, NULL);
+		(void)pool_first(p, least(BATCH, most - t.batch_start), make, record, &t, nullptr);
 		while (r.tried < most && t.outcome[r.tried])
 			extend(&r, recipe.seed + r.tried, t.outcome[r.tried]);
 	}

@@ -26,10 +26,10 @@ static bool keeps_nothing(const struct net_options *o, const struct recipe *r)
 static char *make_directory(const struct net_options *o, const struct recipe *r)
 {
 	char name[NAME_BYTES], *made;
-	struct buf printed = { 0 };
+	struct buf printed = {};
 
 	if (o->trial.keep) {
-		if (!keeps_nothing(o, r) && !shell_reads(NULL, "mkdir -p -- \"$0\"", o->trial.keep, &printed))
+		if (!keeps_nothing(o, r) && !shell_reads(nullptr, "mkdir -p -- \"$0\"", o->trial.keep, &printed))
 			warn("cannot create '%s'", o->trial.keep);
 		buf_release(&printed);
 		return must_strdup(o->trial.keep);
@@ -54,7 +54,7 @@ static void put_size(struct buf *b, struct run_size s)
 /* Puts the result of shrinking before the other rows. */
 static void prepend_shrunk(struct report *page, const struct shrunk *s, uint64_t until_ns)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	if (s->reduced) {
 		buf_printf(&b, "  shrunk in %ju runs to ", (uintmax_t)s->runs);
@@ -76,15 +76,15 @@ static uint64_t duration_of(const struct report *page, const struct verdict *v)
 	return page->bands.end_ns - least(page->bands.end_ns, v->failure.ready_ns);
 }
 
-/* Returns the path of the runs' input, which the caller frees, or NULL if they have none. */
+/* Returns the path of the runs' input, which the caller frees, or nullptr if they have none. */
 static char *write_input(struct pool *p, bool *written)
 {
 	off_t size = p->input < 0 ? 0 : lseek(p->input, 0, SEEK_END);
-	struct buf b = { 0 };
+	struct buf b = {};
 	char *path;
 
 	if (size <= 0)
-		return NULL;
+		return nullptr;
 	if (pread(p->input, buf_room(&b, (size_t)size), (size_t)size, 0) == size)
 		b.len = (size_t)size;
 	path = keep_write("input", &b, written);
@@ -155,12 +155,12 @@ static bool write_page(struct report *page, const struct recipe *r, const struct
 	return written && report_write(page, true);
 }
 
-/* Repeats the run with --keep.  `plan` is the file of its plan, or NULL.  Returns false, after a warning, if that has given no verdict. */
+/* Repeats the run with --keep.  `plan` is the file of its plan, or nullptr.  Returns false, after a warning, if that has given no verdict. */
 static bool repeat(struct pool *p, const struct recipe *original, const char *directory, const char *plan,
 		   struct verdict *v)
 {
 	struct recipe r = recipe_copy(original);
-	struct buf why = { 0 };
+	struct buf why = {};
 	bool finished;
 
 	/* With the plan in its file, the run's own trace names that file. */
@@ -186,8 +186,8 @@ static bool repeat(struct pool *p, const struct recipe *original, const char *di
 static bool copy_staged(const char *staged, const struct report *page)
 {
 	static const char copy[] = "exec cp -R -- \"$1/.\" \"$0\"";
-	struct buf printed = { 0 };
-	const bool copied = !shell_runs(".", (const char *[]){ "sh", "-c", copy, page->directory, staged, NULL }, &printed);
+	struct buf printed = {};
+	const bool copied = !shell_runs(".", (const char *[]){ "sh", "-c", copy, page->directory, staged, nullptr }, &printed);
 
 	buf_putc(&printed, '\0');
 	if (!copied)
@@ -219,11 +219,11 @@ static bool gather(struct report *page, struct pool *p, const struct recipe *r, 
 	bool has_files = !keeps || open_stage(page), has_input = true, has_plan = true;
 
 	inputs->input = write_input(p, &has_input);
-	inputs->plan = r->plan.len ? keep_write("plan", &r->plan, &has_plan) : NULL;
+	inputs->plan = r->plan.len ? keep_write("plan", &r->plan, &has_plan) : nullptr;
 	if (has_files && staged)
 		has_files = !keeps || (copy_staged(staged, page) && has_plan);
 	else if (has_files)
-		has_files = repeat(p, r, page->directory, has_plan ? inputs->plan : NULL, v);
+		has_files = repeat(p, r, page->directory, has_plan ? inputs->plan : nullptr, v);
 	report_reserve(page, recipe_find(r, "workload"));
 	return has_files;
 }

@@ -70,7 +70,7 @@ static bool summarize(struct search *s, struct buf *rows)
 /* Prints to stderr what the passing runs have tested. */
 static void print_tested(struct search *s)
 {
-	struct buf rows = { 0 };
+	struct buf rows = {};
 
 	summarize(s, &rows);
 	if (s->warnings.runs)
@@ -116,7 +116,7 @@ static enum exit_status report_passes(struct search *s)
 {
 	const struct seeds_range *range = &s->options->range;
 	const uint64_t passed = range->count - s->unfinished;
-	struct buf rows = { 0 };
+	struct buf rows = {};
 	const bool fails = summarize(s, &rows) && s->options->net->options.trial.strict;
 
 	printf("%ju seed%s", (uintmax_t)passed, passed == 1 ? "" : "s");
@@ -152,7 +152,7 @@ static enum exit_status report_cause(struct pool *p, struct search *s, const str
 	struct net_options options = s->options->net->options;
 	struct recipe recipe = make(s, c->first);
 	struct shrunk shrunk = shrink(p, s->options, &recipe, &c->verdict);
-	struct buf directory = { 0 };
+	struct buf directory = {};
 	bool complete = !p->broken.len;
 
 	pool_hide(p);
@@ -194,7 +194,7 @@ static enum exit_status report_all_causes(struct pool *p, struct search *s)
 /* Explains a run that has tested nothing.  Its options came from this command line, so a usage error is the user's. */
 static enum exit_status report_obstacle(uint64_t seed, const struct verdict *v)
 {
-	struct buf why = { 0 };
+	struct buf why = {};
 
 	verdict_obstacle(v, &why);
 	if (v->status < EXIT_SYSTEM && v->failure.source != FAILURE_INPUT)

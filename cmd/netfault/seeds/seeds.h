@@ -23,14 +23,14 @@ struct seeds_range {
 	uint64_t count;
 };
 
-/* Returns NULL, or a clause that describes the error. */
+/* Returns nullptr, or a clause that describes the error. */
 const char *seeds_range_read(struct seeds_range *, const char *text);
 
 struct seeds_options {
 	struct seeds_range range;
 	unsigned jobs;                  /* parallel runs; 0: one per processor */
 	const struct net_setup *net;    /* the options of the runs; each seed varies --nemesis and --every */
-	const char *draw;               /* a shell command that prints a seed's options, one per line; or NULL */
+	const char *draw;               /* a shell command that prints a seed's options, one per line; or nullptr */
 	uint64_t shrink_ns;             /* the time limit for shrinking one failure */
 	uint64_t budget_ns;             /* the time limit for the seeds and all shrinking; 0: none */
 	bool keeps_going;               /* a failure does not end the search, and each cause gets a report */

@@ -63,7 +63,7 @@ static bool record(struct shrinker *s, const struct recipe *r, const struct net_
 	bool again;
 
 	recipe_add(&traced, "trace", memfd_path(fd));
-	again = shrinker_holds(s, &traced, NULL);
+	again = shrinker_holds(s, &traced, nullptr);
 	if (again) {
 		struct extent extent = items_read_trace(&s->items, memfd_path(fd));
 
@@ -134,7 +134,7 @@ static void find_control(struct shrinker *s)
 		s->control = recipe_copy(&s->base);
 		if (i || is_faultless(s))
 			set_number(&s->control, "seed", s->base.seed + i + 1);
-		s->controlled = shrinker_holds(s, NULL, &s->control);
+		s->controlled = shrinker_holds(s, nullptr, &s->control);
 	}
 }
 
@@ -174,7 +174,7 @@ static bool try_size(struct shrinker *s, const char *option, uint64_t number)
 {
 	struct recipe base = resized(s, &s->base, option, number), control = resized(s, &s->control, option, number);
 	const bool may_try = s->controlled || !s->needs_control || is_safe_cut(s, option);
-	bool fails = may_try && shrinker_holds(s, &base, s->controlled ? &control : NULL);
+	bool fails = may_try && shrinker_holds(s, &base, s->controlled ? &control : nullptr);
 
 	recipe_release(fails ? &s->base : &base);
 	recipe_release(fails ? &s->control : &control);
@@ -229,7 +229,7 @@ static bool writes_before_faults(struct shrinker *s)
 	control = recipe_copy(&s->control);
 	recipe_limit_load(&control, first_ns - WRITE_NS);
 	recipe_remove(&control, "judge");
-	passes = shrinker_holds(s, NULL, &control);
+	passes = shrinker_holds(s, nullptr, &control);
 	recipe_release(&control);
 	return passes;
 }
@@ -297,7 +297,7 @@ static bool fails_as_plan(struct shrinker *s, const struct recipe *original)
 		set_number(&s->base, "calm", s->calm_ns);
 	buf_release(&s->base.plan);
 	items_move_options(&s->items, &s->base, original);
-	return shrinker_holds(s, &s->base, NULL);
+	return shrinker_holds(s, &s->base, nullptr);
 }
 
 /* The faults come first, because runs of hosts are slow, and a trigger may fire later without the other faults. */
@@ -324,7 +324,7 @@ static void drop_strict(struct shrinker *s)
 		return;
 	lax = recipe_copy(&s->base);
 	recipe_remove(&lax, "strict");
-	if (shrinker_holds(s, &lax, NULL))
+	if (shrinker_holds(s, &lax, nullptr))
 		recipe_remove(&s->base, "strict");
 	recipe_release(&lax);
 }
@@ -337,7 +337,7 @@ static void reduce(struct shrinker *s)
 			   recipe_find(&s->base, "judge client");
 	/* A workload's limits suit only its whole load. */
 	if (!s->needs_control)
-		recipe_set(&s->base, "messages median max availability", NULL);
+		recipe_set(&s->base, "messages median max availability", nullptr);
 	if (source != FAILURE_GAP)
 		drop_strict(s);
 	s->whole = recipe_copy(&s->base);
@@ -401,7 +401,7 @@ struct shrunk shrink(struct pool *pool, const struct seeds_options *o, struct re
 	struct shrinker s = { .pool = pool, .verdict = v };
 	struct maelstrom_options workload;
 	struct shrunk shrunk = { .runs = 0 };
-	struct recipe original = { .argv = NULL };      /* the items point into it */
+	struct recipe original = { .argv = nullptr };   /* the items point into it */
 	bool again;
 
 	if (!o->shrink_ns)

@@ -26,7 +26,7 @@ bool shrinker_is_same(void *what, uint64_t i, const struct verdict *v)
 	return same;
 }
 
-/* A run that must fail once it has the items, and a run that must pass, executed in parallel. Either may be NULL. */
+/* A run that must fail once it has the items, and a run that must pass, executed in parallel. Either may be nullptr. */
 struct claim { struct shrinker *s; const struct recipe *fails, *run[2]; };
 
 static struct recipe copy(void *what, uint64_t i)
@@ -53,11 +53,11 @@ bool shrinker_is_over(const struct shrinker *s)
 bool shrinker_holds(struct shrinker *s, const struct recipe *fails, const struct recipe *passes)
 {
 	struct claim c = { s, fails, { fails ? fails : passes, passes } };
-	uint64_t runs = (fails != NULL) + (passes != NULL);
+	uint64_t runs = (fails != nullptr) + (passes != nullptr);
 
 	assert(fails || passes);
 	/* A cancelled run proves nothing. */
-	return pool_first(s->pool, runs, copy, refutes, &c, NULL) == runs && !shrinker_is_over(s);
+	return pool_first(s->pool, runs, copy, refutes, &c, nullptr) == runs && !shrinker_is_over(s);
 }
 
 /* --- Removing items --- */
@@ -106,7 +106,7 @@ static bool drop_pieces(struct shrinker *s, size_t size, bool requests)
 
 		if (requests && items_left(&s->items, ITEM_REQUEST) <= size)
 			break;
-		found = pool_first(s->pool, left, without_piece, shrinker_is_same, s, NULL);
+		found = pool_first(s->pool, left, without_piece, shrinker_is_same, s, nullptr);
 		s->skipped += found;
 		if (found == left)
 			break;
@@ -171,7 +171,7 @@ void shrinker_isolate_trigger(struct shrinker *s)
 	s->live = must_calloc(s->items.count + 1, sizeof(*s->live));
 	list_triggers(s);
 	runs = s->live_count * EARLY_CALLS;
-	found = runs ? pool_first(s->pool, runs, with_early_trigger, shrinker_is_same, s, NULL) : runs;
+	found = runs ? pool_first(s->pool, runs, with_early_trigger, shrinker_is_same, s, nullptr) : runs;
 	if (found < runs) {
 		const struct item item = early_trigger(s, found);
 
@@ -190,6 +190,6 @@ void shrinker_generalize_file(struct shrinker *s, struct fault_file_damage *dama
 	const struct fault_file_damage exact = *damage;
 
 	kinds_pattern(damage->file, exact.file);
-	if (strlen(damage->file) == strlen(exact.file) || !shrinker_holds(s, &s->base, NULL))
+	if (strlen(damage->file) == strlen(exact.file) || !shrinker_holds(s, &s->base, nullptr))
 		*damage = exact;
 }

@@ -9,7 +9,7 @@ struct shrinker {
 	struct recipe base;             /* without the items */
 	struct recipe whole;            /* the base before its duration, clients and requests were reduced */
 	struct items items;
-	const struct maelstrom_options *workload;       /* or NULL */
+	const struct maelstrom_options *workload;       /* or nullptr */
 	const struct verdict *verdict;  /* of the original run */
 
 	/* The current pass: pieces of `size` remaining items, starting from the end. */
@@ -26,7 +26,7 @@ struct shrinker {
 bool shrinker_is_over(const struct shrinker *);
 /* A pool_is for a shrinker: true if a run fails as the original did. */
 bool shrinker_is_same(void *shrinker, uint64_t run, const struct verdict *);
-/* True if one recipe, with the items, fails as the original run did, and the other passes.  Either may be NULL. */
+/* True if one recipe, with the items, fails as the original run did, and the other passes.  Either may be nullptr. */
 bool shrinker_holds(struct shrinker *, const struct recipe *fails, const struct recipe *passes);
 
 /* Removes requests, or faults and link options. Returns true if any was removed. */

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static const char *stage;               /* NULL: there is none */
+static const char *stage;               /* nullptr: there is none */
 
 void stage_open(void)
 {
@@ -23,7 +23,7 @@ const char *stage_path(uint64_t i)
 	static char path[PATH_MAX];
 
 	if (!stage)
-		return NULL;
+		return nullptr;
 	snprintf(path, sizeof(path), "%s/%ju", stage, (uintmax_t)i);
 	return path;
 }
@@ -38,5 +38,5 @@ void stage_close(void)
 {
 	if (stage)
 		scratch_remove();
-	stage = NULL;
+	stage = nullptr;
 }

@@ -49,7 +49,7 @@ static void cut_last(struct shrinker *s, size_t fewest)
 	enough = s->live_count;
 	for (size_t count = fewest; fewest < enough && !shrinker_is_over(s); count = (fewest + enough) / 2) {
 		keep_first(s, count);
-		if (shrinker_holds(s, &s->base, NULL))
+		if (shrinker_holds(s, &s->base, nullptr))
 			enough = count;
 		else
 			fewest = count + 1;
@@ -91,13 +91,13 @@ static struct recipe with_copies(void *shrinker, uint64_t trial)
 
 void shrinker_reduce_stalls(struct shrinker *s)
 {
-	s->live = NULL;
+	s->live = nullptr;
 	cut_last(s, 0);
 	while (s->live_count > 1 && !shrinker_is_over(s)) {
 		uint64_t found;
 
 		s->size = least(COPIES_MAX, (s->live_count + 3) / 4);
-		found = pool_first(s->pool, TRIALS, with_copies, shrinker_is_same, s, NULL);
+		found = pool_first(s->pool, TRIALS, with_copies, shrinker_is_same, s, nullptr);
 		if (found == TRIALS)
 			break;
 		add_copies(s, found);

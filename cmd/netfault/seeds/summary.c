@@ -25,7 +25,7 @@ static const char *plural(uint64_t count)
 void summary_print(const struct summary *s, bool has_gaps)
 {
 	const struct coverage_counts *c = &s->counts;
-	struct buf line = { 0 };
+	struct buf line = {};
 
 	coverage_put(&line, c, has_gaps);
 	if (c->histories || c->faults || c->stalls)

@@ -20,7 +20,7 @@ static struct warning_kind *find_or_add(struct warnings *all, const char *row)
 {
 	struct warning_kind found = { .runs = 0 };
 
-	signature_append(found.signature, sizeof(found.signature), row, NULL);
+	signature_append(found.signature, sizeof(found.signature), row, nullptr);
 	for (size_t i = 0; i < all->count; i++)
 		if (!strcmp(all->kind[i].signature, found.signature))
 			return &all->kind[i];
@@ -64,7 +64,7 @@ static int compare_kinds(const void *one, const void *other)
 /* Inserts the seeds after the row's label. */
 static void put_later_row(struct buf *b, const struct warning_kind *k, const char *row, const struct seeds_range *range)
 {
-	const int label_len = (int)strnlen(row, (size_t)snprintf(NULL, 0, FAILURE_ROW, ""));
+	const int label_len = (int)strnlen(row, (size_t)snprintf(nullptr, 0, FAILURE_ROW, ""));
 
 	buf_printf(b, "%.*sseed %ju", label_len, row, (uintmax_t)seeds_range_at(range, k->first));
 	if (k->runs > 1)
@@ -74,7 +74,7 @@ static void put_later_row(struct buf *b, const struct warning_kind *k, const cha
 
 void warnings_print(FILE *out, struct warnings *all, const struct seeds_range *range)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 	size_t later_kinds = 0;
 
 	if (!all->count)
@@ -83,7 +83,7 @@ void warnings_print(FILE *out, struct warnings *all, const struct seeds_range *r
 	for (const struct warning_kind *k = all->kind; k < all->kind + all->count; k++) {
 		if (k->first != all->first && ++later_kinds > LATER_KINDS_MAX)
 			continue;
-		for (const char *row = NULL; (row = buf_next_string(&k->rows, row));) {
+		for (const char *row = nullptr; (row = buf_next_string(&k->rows, row));) {
 			if (k->first == all->first)
 				buf_printf(&b, "%s\n", row);
 			else
@@ -101,7 +101,7 @@ static bool has_kind(const struct warnings *all, const char *text)
 	char signature[SIGNATURE_BYTES] = "", row[PIPE_BUF];
 
 	snprintf(row, sizeof(row), FAILURE_ROW "%s", "warning", text);
-	signature_append(signature, sizeof(signature), row, NULL);
+	signature_append(signature, sizeof(signature), row, nullptr);
 	for (size_t i = 0; i < all->count; i++)
 		if (!strcmp(all->kind[i].signature, signature))
 			return true;

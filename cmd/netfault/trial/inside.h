@@ -10,7 +10,7 @@ struct trial {
 	struct maelstrom_options options;
 	struct maelstrom *workload;
 	const char *name;               /* of the workload */
-	char *directory;                /* the output directory, or a temporary one; or NULL */
+	char *directory;                /* the output directory, or a temporary one; or nullptr */
 	char *trace, *history;          /* real time only: their paths */
 	struct report report;
 	size_t printed;                 /* bytes of report.rows */

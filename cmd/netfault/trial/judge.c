@@ -79,7 +79,7 @@ static int run_there(const char *directory, const char *command, const char *nam
 		.err = STDOUT_FILENO, .death_signal = SIGKILL,
 	};
 	struct spawned child;
-	struct buf tail = { 0 };
+	struct buf tail = {};
 	int status = 0, before = signals_came(), why = spawn_start(&s, &child);
 
 	if (why)
@@ -106,38 +106,38 @@ static const char *const cannot_run[] = {
 	"^(.*/)?env: [^ ]+: No such file or directory$", "^timeout: failed to run command ",
 	"python.*: can't open file ", "python.*: No module named ", "^ModuleNotFoundError: ",
 	"^Can't open perl script ", "^ruby: .* [(]LoadError[)]$", "^Error: Cannot find module ",
-	"^Error: Unable to access jarfile ", "^(.*awk|jq): .*open .*[.](awk|jq)[^.a-z]", "^jq: [0-9]+ compile errors?$", NULL,
+	"^Error: Unable to access jarfile ", "^(.*awk|jq): .*open .*[.](awk|jq)[^.a-z]", "^jq: [0-9]+ compile errors?$", nullptr,
 };
 
-/* Returns the first line of the text that matches one of the patterns, or NULL. */
+/* Returns the first line of the text that matches one of the patterns, or nullptr. */
 static const char *find_line(const char *text, const char *const *patterns)
 {
 	for (char *rest = scratch_text("%s", text), *line; (line = strsep(&rest, "\n"));)
 		if (pattern_any_matches(patterns, line))
 			return line;
-	return NULL;
+	return nullptr;
 }
 
-/* Returns the line of the judge's output that shows that it could not run, or NULL. */
+/* Returns the line of the judge's output that shows that it could not run, or nullptr. */
 static const char *find_obstacle(const char *printed, int status)
 {
 	const char *line = find_line(printed, cannot_run);
 
 	/* Python prints a traceback first, unless the script itself does not compile. */
 	if (!line && pattern_matches("^  File \"", printed))
-		line = find_line(printed, (const char *[]){ "^(Syntax|Indentation|Tab)Error: ", NULL });
+		line = find_line(printed, (const char *[]){ "^(Syntax|Indentation|Tab)Error: ", nullptr });
 	if (!line && WEXITSTATUS(status) == EXIT_USAGE && strstr(printed, "\n" ERR_HELP_HINT "lincheck "))
-		line = find_line(printed, (const char *[]){ "^lincheck: ", NULL });
+		line = find_line(printed, (const char *[]){ "^lincheck: ", nullptr });
 	return line;
 }
 
-/* Returns why a judge that has failed could not run, or NULL if it has run.  A pipeline can hide the status. */
+/* Returns why a judge that has failed could not run, or nullptr if it has run.  A pipeline can hide the status. */
 static const char *why_not_run(const char *command, const char *directory, int status, const char *printed)
 {
 	const char *fault = script_fault_of_command(command, directory);
 
 	if (!fault)
-		fault = script_fault_of_command(command, NULL);
+		fault = script_fault_of_command(command, nullptr);
 	if (WEXITSTATUS(status) == SHELL_CANNOT_RUN || WEXITSTATUS(status) == SHELL_NOT_FOUND)
 		return fault ? fault : "a command is missing or not executable";
 	return fault ? fault : find_obstacle(printed, status);
@@ -173,7 +173,7 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 		return blame_settle(EXIT_USAGE);
 	}
 	/* lincheck has run out of time or memory.  A client that was cut off remains the failure. */
-	why = find_line(printed, (const char *[]){ "(^|: )unknown: ", NULL });
+	why = find_line(printed, (const char *[]){ "(^|: )unknown: ", nullptr });
 	if (why && WEXITSTATUS(status) == EXIT_SYSTEM && strstr(o->trial.judge, "lincheck") &&
 	    failure_record()->source != FAILURE_CUT_OFF) {
 		failure_warn(FAILURE_STUCK, "", "the judge has reached no verdict: %s", why);
@@ -181,7 +181,7 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 	}
 	/* SIGKILL comes from a limit or from the kernel's OOM killer, and is not a verdict. */
 	killed = WTERMSIG(status) == SIGKILL || WEXITSTATUS(status) == SHELL_KILLED;
-	failure_warn_exit(killed ? FAILURE_SYSTEM : FAILURE_JUDGE, NULL, "the judge", status, "");
+	failure_warn_exit(killed ? FAILURE_SYSTEM : FAILURE_JUDGE, nullptr, "the judge", status, "");
 	failure_narrow(last_line(printed));
 	/* A search quotes the line before this message as the cause.  After a silent judge, that would be any line of the run. */
 	if (!*last_line(printed))
@@ -192,7 +192,7 @@ static enum exit_status judge(const struct net_options *o, const char *directory
 enum exit_status judge_coverage(const struct net_options *o, enum exit_status status)
 {
 	struct failure *f = failure_record();
-	struct buf warnings = { 0 }, line = { 0 };
+	struct buf warnings = {}, line = {};
 
 	if (!o->trial.account || status != EXIT_DONE || signals_came() || freeze_has_happened())
 		return status;
@@ -256,7 +256,7 @@ static bool write_report(const struct net_options *o, const char *stage, const s
 
 	report_reserve(&r, false);
 	put_verdict(&r, o, judge_output);
-	written = report_command(&r, o, input->count ? &input->text : NULL);
+	written = report_command(&r, o, input->count ? &input->text : nullptr);
 	report_explain_judged(&r, o->trial.judge, f);
 	if (!failed || f->source == FAILURE_GAP)
 		buf_printf(&r.rows, "%s%s", f->measurements, f->rows);
@@ -293,7 +293,7 @@ static enum exit_status keep_run(const struct net_options *o, const struct input
 
 enum exit_status judge_all(const struct net_options *o, const struct input *input, enum exit_status status)
 {
-	char *output = NULL;
+	char *output = nullptr;
 	const char *directory = scratch_path("run");
 	/* What a client recorded before it was cut off can already prove a violation. */
 	const bool judged = status == EXIT_DONE || failure_record()->source == FAILURE_CUT_OFF;

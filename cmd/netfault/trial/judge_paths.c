@@ -99,8 +99,8 @@ static const char *link_to_caller(void)
 
 const char *judge_paths(const char *command, const char *directory)
 {
-	struct buf out = { 0 };
-	struct scan scan = { 0 };
+	struct buf out = {};
+	struct scan scan = {};
 	const char *result;
 
 	for (const char *at = command; *at;) {

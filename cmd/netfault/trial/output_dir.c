@@ -33,7 +33,7 @@ static bool is_empty(const char *directory)
 	if (!d)
 		return false;
 	closedir(d);
-	listing_add_entries(&entries, directory, NULL);
+	listing_add_entries(&entries, directory, nullptr);
 	/* A shell pattern that removes all files leaves the hidden list of an earlier run. */
 	empty = !entries.count || (entries.count == 1 && !strcmp(entries.path[0], LEDGER_NAME) && ledger_remove(directory));
 	listing_release(&entries);
@@ -47,7 +47,7 @@ static void make(struct trial *t)
 	const char *keep = t->net.trial.keep;
 
 	t->directory = keep ? must_strdup(keep) : path_make_new(t->name);
-	t->made = keep ? !mkdir(keep, 0777) : t->directory != NULL;
+	t->made = keep ? !mkdir(keep, 0777) : t->directory != nullptr;
 	t->was_empty = t->made || (keep && errno == EEXIST && is_empty(keep));
 	if (t->was_empty || (keep && t->net.lockstep && errno == ENOTEMPTY))
 		return;
@@ -106,7 +106,7 @@ void output_dir_open(struct trial *t)
 		t->directory = make_temporary();
 		t->made = t->was_empty = true;
 	}
-	t->net.trial.keep = kept ? t->directory : NULL;
+	t->net.trial.keep = kept ? t->directory : nullptr;
 	if (t->net.lockstep)
 		return;
 	run_in(&t->net, t->directory);
@@ -127,7 +127,7 @@ void output_dir_discard(struct trial *t)
 	/* A partly written history is still useful, so keep it. */
 	if (!t->was_empty || (t->net.trial.keep && t->history && !stat(t->history, &st) && st.st_size))
 		return;
-	listing_add_entries(&entries, t->directory, NULL);
+	listing_add_entries(&entries, t->directory, nullptr);
 	for (size_t i = 0; i < entries.count; i++) {
 		char *path = path_of(t->directory, entries.path[i]);
 

@@ -42,7 +42,7 @@ static bool check_history(struct report *report, struct buf *why)
 	snprintf(option, sizeof(option), "%.*s", (int)why->len, why->len ? why->at : "");
 	snprintf(arguments, sizeof(arguments), "%s history --all", option);
 	why->len = 0;
-	status = shell_runs(report->directory, (const char *[]){ "lincheck", "history", *option ? option : NULL, NULL },
+	status = shell_runs(report->directory, (const char *[]){ "lincheck", "history", *option ? option : nullptr, nullptr },
 			    why);
 	blame_output(why->at, why->len);
 	blame_exit(status, "", false);
@@ -80,7 +80,7 @@ static bool check_workload(struct trial *t, const struct maelstrom_finding *foun
 static void add_warnings(struct trial *t, struct buf *lines)
 {
 	buf_putc(lines, '\0');
-	for (char *line = strtok(lines->at, "\n"); line; line = strtok(NULL, "\n")) {
+	for (char *line = strtok(lines->at, "\n"); line; line = strtok(nullptr, "\n")) {
 		buf_printf(&t->report.rows, FAILURE_ROW "%s\n", "warning", line);
 		buf_puts(&t->warnings, t->warnings.len ? "," : "");
 		wire_put_string(&t->warnings, line, strlen(line));
@@ -94,7 +94,7 @@ static bool settle_account(struct trial *t, const struct maelstrom_results *r)
 
 	if (!t->net.lockstep)
 		account_read(a, t->history, 0, r->end_ns);
-	for (const char *gap = NULL; (gap = buf_next_string(r->gaps, gap));)
+	for (const char *gap = nullptr; (gap = buf_next_string(r->gaps, gap));)
 		account_add_gap(a, gap);
 	t->is_settled = true;
 	/* A shrunk run has only a few operations, and must pass once its bug is fixed. */
@@ -117,7 +117,7 @@ static void withhold_verdict(struct trial *t, struct buf *why)
 static void print_verdict(struct trial *t, const struct maelstrom_results *r, bool right, enum exit_status status,
 			  struct buf *why)
 {
-	struct buf passed = { 0 };
+	struct buf passed = {};
 
 	failure_clock(&t->report.at_ns);
 	if (right)
@@ -166,7 +166,7 @@ static bool write_results(struct trial *t, const struct maelstrom_results *r, co
 	struct failure *f = failure_record();
 	/* An interrupted run skips the slow diagram. */
 	const bool draw = maelstrom_over(t->workload) || f->source == FAILURE_NODE || !r->count.ops;
-	struct buf json = { 0 };
+	struct buf json = {};
 	bool written;
 
 	results_json(r, t, why, &json);
@@ -195,7 +195,7 @@ static void show(void *what, uint64_t now_ns)
 static enum exit_status finish_run(void *what, const char *directory, enum exit_status status)
 {
 	struct trial *t = what;
-	struct buf why = { 0 };
+	struct buf why = {};
 	struct maelstrom_results r = maelstrom_results(t->workload);
 	bool right, broken, keeps;
 
@@ -261,9 +261,9 @@ static void put_command(struct trial *t, const struct net_options *o)
 	t->report.kept = t->directory;
 	if (o->lockstep)
 		input_read(&input, o);
-	if (!report_command(&t->report, o, input.count ? &input.text : NULL))
+	if (!report_command(&t->report, o, input.count ? &input.text : nullptr))
 		exit(EXIT_SYSTEM);
-	copy = path_of(t->directory, keep_name(NULL, "input").s);
+	copy = path_of(t->directory, keep_name(nullptr, "input").s);
 	if (input.count)
 		read_stdin_from(copy);
 	input_release(&input);
@@ -308,8 +308,8 @@ enum exit_status trial_run(const struct net_options *options, const struct maels
 	o->cluster.history = t.history;
 	o->cluster.workload = t.workload = maelstrom_new(&t.options);
 	o->trial.account = account_new(o);
-	o->trial.again = o->trial.twice ? maelstrom_new(&t.options) : NULL;
-	o->trial.over = (struct net_over){ finish_run, isatty(STDERR_FILENO) ? show : NULL, &t };
+	o->trial.again = o->trial.twice ? maelstrom_new(&t.options) : nullptr;
+	o->trial.over = (struct net_over){ finish_run, isatty(STDERR_FILENO) ? show : nullptr, &t };
 	status = o->lockstep ? virtual_run(o) : net_run(o);
 	maelstrom_free(o->cluster.workload);
 	maelstrom_free(o->trial.again);

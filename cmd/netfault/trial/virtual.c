@@ -49,7 +49,7 @@ static enum exit_status run_again(struct net_options o, const struct input *inpu
 	if (!is_examined(&o))
 		o.faults.trace = second = scratch_path("trace.2");
 	o.cluster.workload = o.trial.again;
-	o.trial.account = NULL;
+	o.trial.account = nullptr;
 	again = lockstep_run(&o, input, true);
 	move("run", "second");
 	move("first", "run");
@@ -95,8 +95,8 @@ enum exit_status virtual_run(const struct net_options *options)
 {
 	struct net_options o = *options;
 	const bool judged = is_examined(&o) || o.trial.twice;
-	struct output traced = { .file = NULL };
-	struct account *own_account = NULL;     /* a workload has its own */
+	struct output traced = { .file = nullptr };
+	struct account *own_account = nullptr;  /* a workload has its own */
 	enum exit_status status;
 	struct input input;
 
@@ -114,7 +114,7 @@ enum exit_status virtual_run(const struct net_options *options)
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	atexit(clean_up);
 	signals_begin();
-	o.cluster.history = o.cluster.workload ? scratch_path("run/history") : NULL;
+	o.cluster.history = o.cluster.workload ? scratch_path("run/history") : nullptr;
 	if (!o.cluster.workload && (is_examined(&o) || failure_is_wanted()))
 		o.trial.account = own_account = account_new(&o);
 	status = judged ? run_judged(o, &input, &traced) : judge_coverage(&o, lockstep_run(&o, &input, false));

@@ -89,7 +89,7 @@ bool cluster_filter_admit(struct cluster_filter *filter, const struct wire_line 
 		return false;
 	filter->message = m;
 	is_same_cluster = node_knows(filter->node, line, blank, is_from_leader(m));
-	filter->message = NULL;
+	filter->message = nullptr;
 	if (!is_same_cluster)
 		return false;
 	return !blank || admit_while_blank(filter, m);

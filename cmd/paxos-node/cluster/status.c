@@ -17,7 +17,7 @@ static bool is_voter(const struct member *member)
 	return member && member->voter;
 }
 
-/* `latest` and `chosen` are this node in those two configurations, or NULL. */
+/* `latest` and `chosen` are this node in those two configurations, or nullptr. */
 static bool awaits_vote(const struct voter *voter, const struct member *latest, const struct member *chosen)
 {
 	if (!voter->is_acceptor || !latest)

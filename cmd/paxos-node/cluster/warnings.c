@@ -48,7 +48,7 @@ static void check_quorum_conflict(struct vote_warnings *warnings)
 static void check_missing_peers(struct vote_warnings *warnings)
 {
 	const struct paxos *core = warnings->voter->core;
-	struct buf names = { 0 };
+	struct buf names = {};
 
 	if (!paxos_unheard(core, 0) || is_in_grace_period(warnings))
 		return;

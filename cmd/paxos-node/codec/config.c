@@ -97,7 +97,7 @@ static bool parse_quorums(const json_t *object, struct paxos_quorums *quorums)
 
 bool paxos_quorums_parse(struct wire_text text, struct paxos_quorums *quorums)
 {
-	json_t *object = json_loadb(text.p, text.len, 0, NULL);
+	json_t *object = json_loadb(text.p, text.len, 0, nullptr);
 	bool is_valid = parse_quorums(object, quorums);
 
 	json_decref(object);
@@ -113,7 +113,7 @@ void paxos_config_to_members(const struct paxos_config *config, struct members *
 
 void paxos_config_from_members(struct paxos_config *config, const struct members *members)
 {
-	*config = (struct paxos_config){ 0 };
+	*config = (struct paxos_config){};
 	memcpy(config, members, sizeof(*members));
 }
 
@@ -181,7 +181,7 @@ static bool parse_config(const json_t *object, struct paxos_config *config)
 
 bool paxos_config_parse(struct wire_text text, struct paxos_config *config)
 {
-	json_t *object = json_loadb(text.p, text.len, 0, NULL);
+	json_t *object = json_loadb(text.p, text.len, 0, nullptr);
 	bool is_valid = parse_config(object, config);
 
 	json_decref(object);

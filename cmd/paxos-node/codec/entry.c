@@ -24,7 +24,7 @@ bool paxos_ballot_parse(const struct wire_value *value, struct paxos_ballot *bal
 	struct wire_value item;
 	struct wire_walk walk;
 
-	*ballot = (struct paxos_ballot){ 0 };
+	*ballot = (struct paxos_ballot){};
 	if (value->kind != WIRE_OTHER || !wire_walk_init(&walk, value->json))
 		return false;
 	if (!wire_walk_next(&walk, &item) || !wire_u64(&item, &ballot->round))

@@ -184,7 +184,7 @@ struct paxos_parser {
 
 const char *paxos_type_name(unsigned type)
 {
-	return type < TYPES ? layouts[type].type : NULL;
+	return type < TYPES ? layouts[type].type : nullptr;
 }
 
 static void prepare_names(struct paxos_parser *parser, int type)
@@ -202,7 +202,7 @@ static void prepare_names(struct paxos_parser *parser, int type)
 			names[count++] = field[i].name;
 		parser->name_index[type][i] = index;
 	}
-	names[count] = NULL;
+	names[count] = nullptr;
 	parser->names[type] = wire_names_new(names);
 }
 

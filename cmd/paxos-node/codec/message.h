@@ -14,7 +14,7 @@ struct paxos_parser;
 struct paxos_parser *paxos_parser_new(void);
 void paxos_parser_free(struct paxos_parser *);
 
-/* Returns the name of an enum paxos_message_type, or NULL for a number after the last type. */
+/* Returns the name of an enum paxos_message_type, or nullptr for a number after the last type. */
 const char *paxos_type_name(unsigned type);
 
 /*

@@ -21,7 +21,7 @@ void paxos_payload_release(struct paxos_payload *payload)
 	free(payload->text);
 	free(payload->registers);
 	free(payload->names);
-	*payload = (struct paxos_payload){ 0 };
+	*payload = (struct paxos_payload){};
 }
 
 struct paxos_value *paxos_payload_add_command(struct paxos_payload *payload, struct wire_text text)
@@ -100,13 +100,13 @@ static bool is_object(const struct wire_value *value)
 	return value->kind == WIRE_OTHER && *value->json.p == '{';
 }
 
-/* Sets text->p to NULL if the register has no value. */
+/* Sets text->p to nullptr if the register has no value. */
 static bool parse_accepted(const struct wire_value *accepted, struct paxos_register *reg, struct wire_text *text)
 {
 	enum { BALLOT, VALUE, CHANGE, FIELDS };
 	struct wire_value field[FIELDS];
 
-	*text = (struct wire_text){ 0 };
+	*text = (struct wire_text){};
 	if (accepted->kind == WIRE_ABSENT || wire_null(accepted))
 		return true;
 	if (!is_object(accepted))
@@ -138,7 +138,7 @@ static bool parse_register(struct paxos_payload *payload, struct wire_text objec
 {
 	enum { INSTANCE, PROMISED, ACCEPTED, CHOSEN, FIELDS };
 	struct wire_value field[FIELDS];
-	struct paxos_register reg = { 0 };
+	struct paxos_register reg = {};
 	struct register_name name;
 	struct wire_text text;
 

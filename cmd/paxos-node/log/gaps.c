@@ -11,7 +11,7 @@ void gaps_release(struct gaps *gaps)
 	for (size_t i = gaps->first; i < gaps->count; i++)
 		free(gaps->gap[i].text);
 	free(gaps->gap);
-	*gaps = (struct gaps){ 0 };
+	*gaps = (struct gaps){};
 }
 
 const struct gap *gaps_find(const struct gaps *gaps, paxos_slot slot)
@@ -19,14 +19,14 @@ const struct gap *gaps_find(const struct gaps *gaps, paxos_slot slot)
 	size_t index = LOWER_BOUND(gaps->gap, gaps->first, gaps->count, slot, slot);
 
 	if (index == gaps->count || gaps->gap[index].slot != slot)
-		return NULL;
+		return nullptr;
 	return &gaps->gap[index];
 }
 
 struct store_pos gaps_put(struct gaps *gaps, paxos_slot slot, struct wire_text value, struct store_pos pos)
 {
 	size_t index = LOWER_BOUND(gaps->gap, gaps->first, gaps->count, slot, slot);
-	struct store_pos replaced = { 0 };
+	struct store_pos replaced = {};
 	char *copy = must_malloc(value.len + 1);
 
 	/* The copy comes first, because the value may be the slot's current text. */
@@ -45,7 +45,7 @@ struct store_pos gaps_put(struct gaps *gaps, paxos_slot slot, struct wire_text v
 
 const struct gap *gaps_front(const struct gaps *gaps)
 {
-	return gaps->count ? &gaps->gap[gaps->first] : NULL;
+	return gaps->count ? &gaps->gap[gaps->first] : nullptr;
 }
 
 void gaps_pop(struct gaps *gaps)
@@ -61,7 +61,7 @@ void gaps_pop(struct gaps *gaps)
 
 struct store_pos gaps_oldest(const struct gaps *gaps)
 {
-	struct store_pos oldest = { 0 };
+	struct store_pos oldest = {};
 
 	for (size_t i = gaps->first; i < gaps->count; i++)
 		oldest = store_pos_older(oldest, gaps->gap[i].pos);

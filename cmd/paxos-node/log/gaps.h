@@ -29,9 +29,9 @@ struct gaps {
 void gaps_release(struct gaps *);
 /* Copies the value into the slot.  Returns the position of the record that it replaces, or segment 0. */
 struct store_pos gaps_put(struct gaps *, paxos_slot, struct wire_text value, struct store_pos);
-/* Returns NULL if the slot has no value here. */
+/* Returns nullptr if the slot has no value here. */
 const struct gap *gaps_find(const struct gaps *, paxos_slot);
-/* Returns the lowest slot, or NULL.  gaps_pop removes that slot. */
+/* Returns the lowest slot, or nullptr.  gaps_pop removes that slot. */
 const struct gap *gaps_front(const struct gaps *);
 void gaps_pop(struct gaps *);
 /* Returns the position of the oldest record, or segment 0. */

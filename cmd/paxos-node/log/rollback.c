@@ -26,7 +26,7 @@ static struct rollback_follower *find_follower(struct rollback *rollback, const 
 	for (size_t i = 0; i < rollback->followers; i++)
 		if (!strcmp(rollback->follower[i].name, name))
 			return &rollback->follower[i];
-	return NULL;
+	return nullptr;
 }
 
 /* --- Sending --- */
@@ -38,7 +38,7 @@ static void put_position(struct buf *line, struct store_pos position)
 
 void rollback_put_fields(struct rollback *rollback, struct buf *line, const struct paxos_message *m)
 {
-	const struct rollback_follower *follower = m->type == PAXOS_CHOSEN ? find_follower(rollback, m->peer) : NULL;
+	const struct rollback_follower *follower = m->type == PAXOS_CHOSEN ? find_follower(rollback, m->peer) : nullptr;
 	struct store_pos stored = rollback->voter->recorder->durable_step_start;
 
 	if (follower) {
@@ -65,7 +65,7 @@ static struct store_pos parse_position(struct wire_value field)
 
 	if (value_elements(field, element, 2) != 2 || !wire_u64(&element[0], &segment) || !wire_u64(&element[1], &offset) ||
 	    segment > UINT32_MAX || offset > UINT32_MAX)
-		return (struct store_pos){ 0 };
+		return (struct store_pos){};
 	return (struct store_pos){ (uint32_t)segment, (uint32_t)offset };
 }
 
@@ -85,7 +85,7 @@ static struct rollback_follower *add_follower(struct rollback *rollback, const c
 
 	rollback->followers %= PAXOS_MEMBERS_MAX;
 	follower = &rollback->follower[rollback->followers++];
-	*follower = (struct rollback_follower){ 0 };
+	*follower = (struct rollback_follower){};
 	memcpy(follower->name, name, sizeof(follower->name));
 	return follower;
 }

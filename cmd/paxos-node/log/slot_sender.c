@@ -118,7 +118,7 @@ static void send_promise(struct slot_sender *sender, const struct paxos_message 
 		return;
 	}
 	build_list(sender, m);
-	send_with_list(sender, m, NULL);
+	send_with_list(sender, m, nullptr);
 }
 
 /* After a rewind the core repeats slots that may still be in transit, as proposals or as chosen values. */
@@ -177,7 +177,7 @@ static void send_urgent(struct slot_sender *sender, const struct paxos_message *
 	if (m->type == PAXOS_CHOSEN && !read_confirmation)
 		node_send_end_commit_notice(sender->node);
 	else
-		node_send_end(sender->node, NULL);
+		node_send_end(sender->node, nullptr);
 }
 
 static void send_accepted(struct slot_sender *sender, const struct paxos_message *m)

@@ -15,7 +15,7 @@ static const char noop[] = "{\"type\":\"noop\"}";
 /* Consecutive slots that have accepted their current values again, and whose common record is not written yet. */
 struct reaccepted {
 	paxos_slot from, upto;
-	const struct paxos_ballot *ballot;      /* NULL if there are none */
+	const struct paxos_ballot *ballot;      /* nullptr if there are none */
 };
 
 void slot_store_init(struct slot_store *store, struct paxos *core, struct recorder *recorder)
@@ -45,7 +45,7 @@ struct wire_text slot_store_value(const struct slot_store *store, paxos_slot slo
 
 static bool has_entry(const struct slot_store *store, paxos_slot slot, struct wire_text value)
 {
-	struct wire_text entry = slot <= store->last ? node_entry(store->node, slot) : (struct wire_text){ 0 };
+	struct wire_text entry = slot <= store->last ? node_entry(store->node, slot) : (struct wire_text){};
 
 	return entry.p && wire_text_equal(entry, value);
 }
@@ -116,7 +116,7 @@ static void record_reaccepted(struct slot_store *store, struct reaccepted *range
 	buf_printf(b, "{\"from\":%ju,\"upto\":%ju,\"ballot\":", (uintmax_t)range->from, (uintmax_t)range->upto);
 	paxos_ballot_write(b, range->ballot);
 	recorder_end(store->recorder);
-	range->ballot = NULL;
+	range->ballot = nullptr;
 }
 
 /* --- Acceptances --- */
@@ -186,7 +186,7 @@ static struct wire_text accepted_value(struct slot_store *store, const struct pa
 		return config_value(store, acceptance->config);
 	}
 	assert(false);
-	return (struct wire_text){ 0 };
+	return (struct wire_text){};
 }
 
 static void persist_acceptance(struct slot_store *store, const struct paxos_acceptance *acceptance,
@@ -230,7 +230,7 @@ static bool is_chosen_record_due(const struct slot_store *store, const struct pa
 
 void slot_store_persist(struct slot_store *store, const struct paxos_out *out, const struct paxos_payload *payload)
 {
-	struct reaccepted range = { 0 };
+	struct reaccepted range = {};
 
 	for (size_t i = 0; i < out->accepted_count; i++)
 		persist_acceptance(store, &out->accepted[i], payload, &range);

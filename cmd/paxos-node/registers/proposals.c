@@ -43,7 +43,7 @@ const char *proposal_parse(struct proposal *p, struct wire_text type, struct wir
 	}
 	p->instance = must_strdup(instance);
 	p->request_bytes = body.len;
-	return NULL;
+	return nullptr;
 }
 
 static void proposal_release(struct proposal *p)
@@ -90,7 +90,7 @@ struct proposal *proposals_find(const struct proposals *list, uint64_t number)
 	size_t index = LOWER_BOUND(list->at, 0, list->count, number, number);
 
 	if (index == list->count || list->at[index].number != number)
-		return NULL;
+		return nullptr;
 	return &list->at[index];
 }
 

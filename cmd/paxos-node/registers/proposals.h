@@ -14,7 +14,7 @@ enum proposal_kind {
 	PROPOSAL_READ,                  /* change {instance} */
 };
 
-/* A proposal owns `instance` and its three values, each of which is JSON or NULL. */
+/* A proposal owns `instance` and its three values, each of which is JSON or nullptr. */
 struct proposal {
 	enum proposal_kind kind;
 	uint64_t number;
@@ -37,7 +37,7 @@ struct proposals {
 	size_t request_bytes;           /* the sum over the proposals */
 };
 
-/* Sets the fields that come from the request.  Returns NULL, or why the request is malformed; nothing is allocated then. */
+/* Sets the fields that come from the request.  Returns nullptr, or why the request is malformed; nothing is allocated then. */
 const char *proposal_parse(struct proposal *, struct wire_text type, struct wire_text body);
 void proposal_adopt(struct proposal *, struct wire_text value);
 /* Returns the value that the current ballot proposes. */
@@ -46,7 +46,7 @@ struct wire_text proposal_value(const struct proposal *);
 void proposals_release(struct proposals *);
 /* The list becomes the owner of the proposal's strings. */
 void proposals_add(struct proposals *, const struct proposal *);
-/* Returns NULL if the proposal has finished. */
+/* Returns nullptr if the proposal has finished. */
 struct proposal *proposals_find(const struct proposals *, uint64_t number);
 /* Returns a proposal that must be pending. */
 struct proposal *proposals_get(const struct proposals *, uint64_t number);

@@ -233,7 +233,7 @@ static bool select_value(struct register_proposer *proposer, struct proposal *p,
 {
 	bool is_change = p->kind != PROPOSAL_SYNOD;
 
-	p->error = NULL;
+	p->error = nullptr;
 	p->proposes_requested = false;
 	if (result->has_value && result->is_change != is_change) {
 		fail_once_chosen(p, WIRE_PRECONDITION, is_change ? written_by_propose : written_by_change);

@@ -106,10 +106,10 @@ struct request_cost register_room_request_cost(const struct register_table *tabl
 
 	wire_body(WIRE_NAMES("instance", "value", "to"), body, field);
 	if (!wire_string(&field[INSTANCE], instance, PAXOS_INSTANCE_BYTES_MAX))
-		return (struct request_cost){ 0 };
+		return (struct request_cost){};
 	reg = register_table_find(table, instance);
 	if (reg && reg->chosen)
-		return (struct request_cost){ 0 };
+		return (struct request_cost){};
 	current = record_bytes(instance, reg ? reg->len : 0);
 	next = record_bytes(instance, field[VALUE].json.len + field[TO].json.len);
 	if (wire_text_is(type, "propose"))

@@ -129,6 +129,6 @@ void register_sender_send(struct register_sender *sender, const struct paxos_mes
 		send_with_value(sender, m);
 	} else {
 		outgoing_begin(sender->voter, m);
-		node_send_end(sender->node, NULL);
+		node_send_end(sender->node, nullptr);
 	}
 }

@@ -56,7 +56,7 @@ const char *register_store_load(struct register_store *store, struct wire_text j
 	if ((reg->accepted.round || reg->chosen) && !reg->text)
 		return "the register's record has no value";
 	paxos_load_register(store->core, reg->instance, &reg->promised, &reg->accepted, reg->change, reg->chosen);
-	return NULL;
+	return nullptr;
 }
 
 /* --- Records --- */
@@ -94,7 +94,7 @@ static void persist_register(struct register_store *store, const struct paxos_re
 	struct stored_register *reg = register_table_find(&store->table, update->instance);
 
 	if (!reg)
-		reg = register_table_put(&store->table, update->instance, (struct store_pos){ 0 });
+		reg = register_table_put(&store->table, update->instance, (struct store_pos){});
 	if (update->take)
 		stored_register_set_value(reg, new_value(update, proposals, payload));
 	reg->promised = update->promised;
@@ -174,7 +174,7 @@ struct registers_extent register_store_extent(const struct register_store *store
 	const struct register_table *table = &store->table;
 
 	if (!table->oldest)
-		return (struct registers_extent){ 0 };
+		return (struct registers_extent){};
 	return (struct registers_extent){
 		.count = table->count,
 		.bytes = table->record_bytes,

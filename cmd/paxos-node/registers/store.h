@@ -35,7 +35,7 @@ void register_store_init(struct register_store *, struct paxos *core, struct rec
 void register_store_release(struct register_store *);
 
 bool register_store_is_record(struct wire_text json);
-/* Loads a register's record into the store and the core.  Returns NULL, or why the record is invalid. */
+/* Loads a register's record into the store and the core.  Returns nullptr, or why the record is invalid. */
 const char *register_store_load(struct register_store *, struct wire_text json, struct store_pos);
 
 /* Appends the records that a step requires.  A new value comes from a proposal, or from the payload of the step's input. */

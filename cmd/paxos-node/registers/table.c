@@ -11,7 +11,7 @@ enum { LINE_OVERHEAD_BYTES = 16 };      /* an upper bound for a record's checksu
 
 void register_table_init(struct register_table *table, uint64_t seed)
 {
-	*table = (struct register_table){ 0 };
+	*table = (struct register_table){};
 	memcpy(table->seed, &seed, sizeof(seed));
 	table_init(&table->by_name);
 }
@@ -64,7 +64,7 @@ static void list_remove(struct register_table *table, struct stored_register *re
 static void list_append(struct register_table *table, struct stored_register *reg)
 {
 	reg->older = table->newest;
-	reg->newer = NULL;
+	reg->newer = nullptr;
 	if (table->newest)
 		table->newest->newer = reg;
 	else
@@ -146,7 +146,7 @@ void register_table_merge(struct register_table *found, const struct paxos_regis
 
 	if (!supersedes(candidate, register_table_find(found, candidate->instance)))
 		return;
-	reg = register_table_put(found, candidate->instance, (struct store_pos){ 0 });
+	reg = register_table_put(found, candidate->instance, (struct store_pos){});
 	reg->accepted = candidate->accepted;
 	reg->change = candidate->change;
 	reg->chosen = candidate->chosen;

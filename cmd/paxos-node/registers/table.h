@@ -21,7 +21,7 @@ struct stored_register {
 	struct paxos_ballot promised, accepted;
 	bool change;                    /* the value was written by `change` (CASPaxos), not by `propose` */
 	bool chosen;
-	char *text;                     /* the value, or NULL if the register has none */
+	char *text;                     /* the value, or nullptr if the register has none */
 	size_t len;
 	char instance[];
 };
@@ -37,7 +37,7 @@ struct register_table {
 
 void register_table_init(struct register_table *, uint64_t seed);
 void register_table_release(struct register_table *);
-/* Returns NULL if the register does not exist. */
+/* Returns nullptr if the register does not exist. */
 struct stored_register *register_table_find(const struct register_table *, const char *instance);
 /* Finds or creates the register, and makes it the newest, with its record at this position. */
 struct stored_register *register_table_put(struct register_table *, const char *instance, struct store_pos);

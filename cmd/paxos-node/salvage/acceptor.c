@@ -37,7 +37,7 @@ const struct slot_run *acceptor_find(const struct acceptor *a, paxos_slot slot)
 {
 	size_t i = position_of(a, slot);
 
-	return i < a->runs && a->run[i].first <= slot ? &a->run[i] : NULL;
+	return i < a->runs && a->run[i].first <= slot ? &a->run[i] : nullptr;
 }
 
 static void insert(struct acceptor *a, size_t at, struct slot_run run)
@@ -63,7 +63,7 @@ static size_t split(struct acceptor *a, paxos_slot slot)
 /* Joins the run to the previous one, if they are parts of one run and do not differ.  Returns its new position. */
 static size_t join(struct acceptor *a, size_t at)
 {
-	struct slot_run *run = &a->run[at], *previous = at ? run - 1 : NULL;
+	struct slot_run *run = &a->run[at], *previous = at ? run - 1 : nullptr;
 
 	if (!previous || previous->last + 1 != run->first || memcmp(&previous->pos, &run->pos, sizeof(run->pos)) != 0 ||
 	    previous->ballot != run->ballot || previous->again != run->again || previous->holes != run->holes ||
@@ -103,7 +103,7 @@ void acceptor_promised(struct acceptor *a, const struct paxos_ballot *ballot)
 
 void acceptor_hole(struct acceptor *a, const struct remains_hole *hole)
 {
-	struct wire_walk w = { hole->text.p, hole->text.p ? hole->text.p + hole->text.len : NULL };
+	struct wire_walk w = { hole->text.p, hole->text.p ? hole->text.p + hole->text.len : nullptr };
 	struct slot_hole added = { .reach = UINT64_MAX };
 
 	a->previous_slot = 0;

@@ -17,18 +17,18 @@
 #include "lib/core/paxos/paxos.h"
 #include "lib/node/salvage/sources.h"
 
-/* Slots whose values are in consecutive entry records, and about which the same is known.  A NULL ballot is below all others. */
+/* Slots whose values are in consecutive entry records, and about which the same is known.  A null ballot is below all others. */
 struct slot_run {
 	paxos_slot first, last;
 	struct store_pos pos;
-	const struct paxos_ballot *ballot;      /* the highest that is known to have these values; NULL: the values are lost */
+	const struct paxos_ballot *ballot;      /* the highest that is known to have these values; nullptr: the values are lost */
 	const struct paxos_ballot *again;       /* accepted again in this ballot, perhaps with other values */
 	size_t holes;                           /* the number of holes before the record of `ballot` */
 	bool is_chosen;                         /* a commit record proves that these values are chosen */
 };
 
 struct slot_hole {
-	const struct paxos_ballot *bound;       /* NULL: any ballot */
+	const struct paxos_ballot *bound;       /* nullptr: any ballot */
 	paxos_slot next;                        /* the first new slot after it, or 0 */
 	paxos_slot reach;                       /* it hides only slots below this one */
 	paxos_slot legible;                     /* the slot in its damaged line, or 0 */
@@ -51,7 +51,7 @@ struct acceptor {
 	struct store_pos previous_pos;          /* of its run */
 };
 
-/* As paxos_ballot_cmp, for ballots that may be NULL. */
+/* As paxos_ballot_cmp, for ballots that may be nullptr. */
 int acceptor_compare(const struct paxos_ballot *, const struct paxos_ballot *);
 
 /* Call these in the order of the log, and then acceptor_end. */
@@ -63,7 +63,7 @@ void acceptor_hole(struct acceptor *, const struct remains_hole *);
 void acceptor_end(struct acceptor *);
 void acceptor_release(struct acceptor *);
 
-/* Returns NULL if no intact record mentions the slot. */
+/* Returns nullptr if no intact record mentions the slot. */
 const struct slot_run *acceptor_find(const struct acceptor *, paxos_slot);
 /* True if the acceptor cannot have accepted the slot in a ballot above this one. */
 bool acceptor_is_witness(const struct acceptor *, paxos_slot, const struct paxos_ballot *);

@@ -25,10 +25,10 @@ static bool parse(struct wire_text json, struct wire_value field[FIELDS], char *
 {
 	struct json_scan scan;
 
-	if (json_scan(&scan, json.p, json.len, NULL, 0, NULL))
+	if (json_scan(&scan, json.p, json.len, nullptr, 0, nullptr))
 		return false;
 	wire_body(WIRE_NAMES("instance", "accepted", "change", "chosen", "value"), json, field);
-	*accepted = (struct paxos_ballot){ 0 };
+	*accepted = (struct paxos_ballot){};
 	return wire_string(&field[INSTANCE], instance, PAXOS_INSTANCE_BYTES_MAX) && *instance &&
 	       paxos_ballot_parse_nullable(&field[ACCEPTED], accepted);
 }
@@ -51,13 +51,13 @@ void salvaged_registers_hole(struct salvaged_registers *r, const struct source *
 	static const char value_field[] = ",\"value\":";
 	struct damaged_register damaged = { .source = source->number };
 	struct wire_value field[FIELDS];
-	struct buf json = { 0 };
+	struct buf json = {};
 	const char *value;
 
 	if (hole->is_unneeded || hole->bytes < REGISTER_BYTES_MIN)
 		return;
 	r->is_complete[source->number] = false;
-	value = hole->text.p ? memmem(hole->text.p, hole->text.len, value_field, strlen(value_field)) : NULL;
+	value = hole->text.p ? memmem(hole->text.p, hole->text.len, value_field, strlen(value_field)) : nullptr;
 	if (!value)
 		return;
 	buf_add(&json, hole->text.p, (size_t)(value - hole->text.p));

@@ -98,7 +98,7 @@ static bool read_record(void *state, struct source *source, struct wire_text jso
 		salvaged_registers_record(&s->registers, json);
 	else if (WIRE_TAKE(&w, "{\"index\":"))
 		return false;
-	else if (!json_scan(&scan, json.p, json.len, NULL, 0, NULL))
+	else if (!json_scan(&scan, json.p, json.len, nullptr, 0, nullptr))
 		read_state(s, source, json);
 	return true;
 }
@@ -171,7 +171,7 @@ static uint64_t find_witnesses(const struct paxos_salvage *s, paxos_slot slot, c
 static void detect_old_copy(struct paxos_salvage *s, paxos_slot slot)
 {
 	if (slot == s->sources->committed)
-		s->has_old_copy = suffices(s, find_witnesses(s, slot, NULL) & sources_lagging_voters(s->sources, &s->members));
+		s->has_old_copy = suffices(s, find_witnesses(s, slot, nullptr) & sources_lagging_voters(s->sources, &s->members));
 }
 
 static void set_config(struct paxos_salvage *s, const struct paxos_config *config)
@@ -227,7 +227,7 @@ static bool is_better(const struct slot_run *run, const struct slot_run *best)
 static bool choose(void *state, uint64_t slot, struct salvage_choice *choice)
 {
 	struct paxos_salvage *s = state;
-	const struct slot_run *run[SOURCES_MAX], *best = NULL;
+	const struct slot_run *run[SOURCES_MAX], *best = nullptr;
 	size_t count = s->sources->count;
 
 	for (size_t i = 0; i < count; i++) {
@@ -298,7 +298,7 @@ static void judge_registers(const struct paxos_salvage *s, struct salvage_verdic
 static void conclude(void *state, uint64_t last, struct salvage_verdict *verdict)
 {
 	struct paxos_salvage *s = state;
-	uint64_t witnesses = find_witnesses(s, last + 1, NULL), lagging = sources_lagging_voters(s->sources, &s->members);
+	uint64_t witnesses = find_witnesses(s, last + 1, nullptr), lagging = sources_lagging_voters(s->sources, &s->members);
 
 	if (!suffices(s, witnesses) || (s->has_old_copy && !(witnesses & ~lagging)))
 		note_doubt(s, last + 1, witnesses);

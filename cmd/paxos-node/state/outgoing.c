@@ -18,7 +18,7 @@ void outgoing_send_hello(const struct voter *voter, const struct paxos_message *
 {
 	assert(m->type == PAXOS_HELLO || m->type == PAXOS_HELLO_OK);
 	node_put_version(outgoing_begin(voter, m));
-	node_send_end(voter->node, NULL);
+	node_send_end(voter->node, nullptr);
 }
 
 static uint64_t mix_text(uint64_t digest, const char *text)

@@ -64,8 +64,8 @@ uint64_t recorder_flushed(struct recorder *recorder)
 	if (durable_records < node_records(recorder->node))
 		recorder->replaced_before = recorder->replaced;
 	else
-		recorder->replaced_before = (struct store_pos){ 0 };
-	recorder->replaced = (struct store_pos){ 0 };
+		recorder->replaced_before = (struct store_pos){};
+	recorder->replaced = (struct store_pos){};
 	return durable_step;
 }
 

@@ -13,7 +13,7 @@
 #include <errno.h>
 #include <sys/param.h>
 
-/* Returns the context that the first argument of the thread's call names, or NULL. */
+/* Returns the context that the first argument of the thread's call names, or nullptr. */
 static struct aio_context *context_of(const struct thread *t)
 {
 	return aio_context_find(t->process, t->call.args[0]);

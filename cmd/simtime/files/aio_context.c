@@ -36,8 +36,8 @@ struct aio_ring {
 
 struct request {
 	struct request *next;
-	const struct process *process;  /* NULL after its exec or exit */
-	struct aio_context *context;    /* NULL once it is freed */
+	const struct process *process;  /* nullptr after its exec or exit */
+	struct aio_context *context;    /* nullptr once it is freed */
 	struct aio_completion completion;
 	int resfd_copy;                 /* keeps the eventfd open; -1 if there is none, or a container denies copies */
 	bool completed;                 /* only the eventfd is left to notify */
@@ -144,7 +144,7 @@ static void context_free(struct aio_context *context)
 
 	for (struct request *request = requests; request; request = request->next)
 		if (request->context == context)
-			request->context = NULL;
+			request->context = nullptr;
 	while (*link != context)
 		link = &(*link)->next;
 	*link = context->next;
@@ -176,7 +176,7 @@ struct aio_context *aio_context_find(const struct process *process, uint64_t id)
 	for (struct aio_context *context = contexts; context; context = context->next)
 		if (context->process == process && context->id == id && ring_is_mapped(context))
 			return context;
-	return NULL;
+	return nullptr;
 }
 
 void aio_context_destroy(struct thread *t, struct aio_context *context)
@@ -198,7 +198,7 @@ void aio_release(const struct process *process)
 	}
 	for (struct request *request = requests; request; request = request->next)
 		if (request->process == process)
-			request->process = NULL;
+			request->process = nullptr;
 }
 
 /* --- Requests --- */

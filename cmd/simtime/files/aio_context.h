@@ -32,7 +32,7 @@ bool aio_is_eventfd(const struct process *, int fd);
 
 /* Maps a ring into the thread's process.  Returns the id of the new context, or a negative error. */
 long aio_context_create(struct thread *, uint32_t max_reqs);
-/* Returns NULL if the process has no such context, or has unmapped its ring. */
+/* Returns nullptr if the process has no such context, or has unmapped its ring. */
 struct aio_context *aio_context_find(const struct process *, uint64_t id);
 /* Unmaps the ring, and frees the context. */
 void aio_context_destroy(struct thread *, struct aio_context *);

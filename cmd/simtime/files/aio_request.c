@@ -144,7 +144,7 @@ static void perform_write(struct submission *s, const struct vector *vector)
 	const struct file_write w = { (uint64_t)s->fd, vector->bytes, s->iocb.aio_offset, flags };
 	struct aio_completion *completion = s->completion;
 	const struct call call = transfer_call(s, SYS_pwritev2, vector);
-	struct point point = { 0 };
+	struct point point = {};
 	long result = points_begin_write(s->thread, &point, &w, call);
 
 	if (!result)
@@ -158,7 +158,7 @@ static void perform_write(struct submission *s, const struct vector *vector)
 
 static long submit_transfer(struct submission *s)
 {
-	struct vector vector = { 0 };
+	struct vector vector = {};
 	const long error = check_transfer(s, &vector);
 
 	if (error)

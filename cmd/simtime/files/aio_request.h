@@ -8,7 +8,7 @@
  * Performs the request whose iocb the thread has at `at`, and fills in its completion.  Returns 0, or the negative
  * error of io_submit.  An error of the transfer itself is the result of the completion's event.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 long aio_request_perform(struct thread *, uint64_t at, struct aio_completion *);
 
 #endif

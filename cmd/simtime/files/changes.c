@@ -74,7 +74,7 @@ struct target { char path[FILE_PATH_BYTES]; enum effect effect; bool exists; str
 
 static void note_target(struct target *to)
 {
-	struct inode *f = to->exists ? metadata_of(&to->x, true) : NULL;
+	struct inode *f = to->exists ? metadata_of(&to->x, true) : nullptr;
 
 	if (to->effect == CREATES) {
 		note_created(to->path);
@@ -277,7 +277,7 @@ void sys_open(struct thread *t)
 /* Binding a Unix socket to a path creates a file. */
 void sys_bind(struct thread *t)
 {
-	struct sockaddr_un name = { 0 };
+	struct sockaddr_un name = {};
 	struct procfs_path directory = { "" };
 	char path[FILE_PATH_BYTES];
 

@@ -69,7 +69,7 @@ static struct truncated *find_file(const struct stat *st)
 	for (size_t i = 0; i < count; i++)
 		if (truncated[i].ino == st->st_ino && truncated[i].dev == st->st_dev)
 			return &truncated[i];
-	return NULL;
+	return nullptr;
 }
 
 void closes_opened(const struct stat *st)

@@ -22,7 +22,7 @@ bool disk_has_path(const char *path);
 bool disk_find_msync_file(const struct thread *, struct mapping *);
 /* Notifies netfault that the program gets this errno value, and returns its negative. */
 int disk_inject_error(int error);
-/* Makes the flush of this point fail, which is about to complete.  NULL ends that. */
+/* Makes the flush of this point fail, which is about to complete.  nullptr ends that. */
 void disk_fail_flush(const struct point *);
 uint64_t disk_fault_delay(const struct thread *, int fd);
 /* True if the thread's statfs or fstatfs is to report no free space. */

@@ -44,7 +44,7 @@ void journal_begin(void)
 		return;
 	sim.journal = true;
 	sim.realtime = !sim.netfault && !sim.disk;
-	journal_open(directory, sim.realtime ? NULL : &sched.now_ns);
+	journal_open(directory, sim.realtime ? nullptr : &sched.now_ns);
 	if (sim.disk && !sim.host) {
 		journal_allow_large_mappings();
 		fallbacks_begin();
@@ -192,7 +192,7 @@ void journal_sys_fsync(struct thread *t)
 		return;
 	}
 	if (t->call.nr == SYS_sync || t->call.nr == SYS_syncfs)
-		expect_flush(t, begin_flush(&(struct stat){ 0 }, 0, 0, 0));
+		expect_flush(t, begin_flush(&(struct stat){}, 0, 0, 0));
 	else
 		expect_flush(t, journal_before_fsync(&o.st, t->call.nr == SYS_fdatasync));
 	if (sim.disk)
@@ -244,7 +244,7 @@ static bool is_from_read_only(const struct thread *t, const struct mapping *m)
 	return m->permissions[1] != 'w' && !lstat(link, &st) && !(st.st_mode & S_IWUSR);
 }
 
-/* Handles each shared mapping of a file in the call's range: as flushed by `msync`, or as writable if that is NULL. */
+/* Handles each shared mapping of a file in the call's range: as flushed by `msync`, or as writable if that is nullptr. */
 static void note_maps(const struct thread *t, const struct flush *msync)
 {
 	const uint64_t page = (uint64_t)getpagesize(), first = t->call.args[0];
@@ -272,7 +272,7 @@ static void note_maps(const struct thread *t, const struct flush *msync)
 void journal_sys_mprotect(struct thread *t)
 {
 	if (protectable && t->call.args[2] & PROT_WRITE)
-		note_maps(t, NULL);
+		note_maps(t, nullptr);
 }
 
 void journal_sys_msync(struct thread *t)
@@ -361,7 +361,7 @@ void journal_end(struct thread *t, long result)
 {
 	struct change *c = t->change;
 
-	t->change = NULL;
+	t->change = nullptr;
 	c->naming.tag = metadata_tag();
 	if (c->naming.kind)
 		journal_named(&c->naming, result >= 0);

@@ -97,8 +97,8 @@ void listing_read(struct thread *t, const char *path, bool in_proc)
 {
 	const uint64_t *args = t->call.args;
 	off_t at = file_seek(t, 0, SEEK_CUR);
-	DIR *dir = at < 0 ? NULL : opendir(path);
-	struct buf all = { 0 }, out = { 0 };
+	DIR *dir = at < 0 ? nullptr : opendir(path);
+	struct buf all = {}, out = {};
 	char name[FILE_PATH_BYTES] = "";
 	enum order order = sim.host && !in_proc ? ORDER_HASH : ORDER_REAL;
 	size_t i, bytes = 0;

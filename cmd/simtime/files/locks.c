@@ -93,14 +93,14 @@ void sys_flock(struct thread *t)
 		try_nonblocking(t, 1, t->call.args[1] | LOCK_NB);
 }
 
-/* Returns a thread that waits in F_SETLKW, and whose process holds the lock that `t` waits for; or NULL. */
+/* Returns a thread that waits in F_SETLKW, and whose process holds the lock that `t` waits for; or nullptr. */
 static struct thread *blocker_of(struct thread *t)
 {
-	struct flock wanted, held = { 0 };
+	struct flock wanted, held = {};
 	struct thread *other = tasks.threads;
 
 	if (!tracee_read(t, t->call.args[2], &wanted, sizeof(wanted)))
-		return NULL;
+		return nullptr;
 	if (!inject_syscall(t, (struct call){ SYS_fcntl, { t->call.args[0], F_GETLK, t->call.args[2] } }))
 		tracee_read(t, t->call.args[2], &held, sizeof(held));
 	tracee_poke(t, t->call.args[2], &wanted, sizeof(wanted));

@@ -18,8 +18,8 @@ void metadata_open(void)
 {
 	const char *since = getenv(VIRTUAL_BEGAN_ENV), *table = getenv(INODES_ENV);
 
-	began = since ? strtoull(since, NULL, 10) : clock_read_ns(CLOCK_REALTIME);
-	inodes = inodes_open(table ? (int)strtol(table, NULL, 10) : -1);
+	began = since ? strtoull(since, nullptr, 10) : clock_read_ns(CLOCK_REALTIME);
+	inodes = inodes_open(table ? (int)strtol(table, nullptr, 10) : -1);
 	unsetenv(VIRTUAL_BEGAN_ENV);
 	unsetenv(INODES_ENV);
 }
@@ -30,7 +30,7 @@ void metadata_await_tick(void)
 	static int naps;
 
 	for (; naps < 100 && clock_read_ns(CLOCK_REALTIME_COARSE) <= began; naps++)
-		nanosleep(&some, NULL);
+		nanosleep(&some, nullptr);
 }
 
 bool metadata_read(const char *path, int flags, struct statx *x)

@@ -121,5 +121,5 @@ off_t file_seek(struct thread *t, off_t offset, int whence)
 {
 	const struct call c = { SYS_lseek, { t->call.args[0], (uint64_t)offset, (uint64_t)whence } };
 
-	return remote_fd_call(t, c, 0, NULL, 0);
+	return remote_fd_call(t, c, 0, nullptr, 0);
 }

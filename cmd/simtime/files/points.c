@@ -67,14 +67,14 @@ long points_end(struct point *point, long result)
 
 	report.has_failed = result < 0;
 	if (is_flush)
-		disk_fail_flush(NULL);
+		disk_fail_flush(nullptr);
 	else if (point->is_followed)
 		send_report(point, FAULT_DURING, "", "");
 	if (is_flush || point->is_followed)
 		send_report(point, FAULT_AFTER, "", "");
 	if (point->error)
 		result = disk_inject_error(point->error);
-	*point = (struct point){ 0 };
+	*point = (struct point){};
 	return result;
 }
 

@@ -163,7 +163,7 @@ void sys_readlink(struct thread *t)
 	const uint64_t name = t->call.args[at], to = t->call.args[at + 1], room = (uint32_t)t->call.args[at + 2];
 	const int dir = at ? (int)t->call.args[0] : AT_FDCWD;
 	char path[FILE_PATH_BYTES], target[FILE_PATH_BYTES];
-	struct buf shown = { 0 };
+	struct buf shown = {};
 	struct stat st;
 
 	if (!file_path(t, dir, name, path) || lstat(path, &st) || !procfs_has_device(st.st_dev))

@@ -118,7 +118,7 @@ static void write_stat(struct text *x)
 	if (!rest)
 		return;
 	buf_printf(&x->out, "%d%.*s", id_of(atoi(x->real)), (int)(rest + 1 - name), name);
-	for (char *at = strtok(rest + 1, " \n"); at; at = strtok(NULL, " \n"), field++) {
+	for (char *at = strtok(rest + 1, " \n"); at; at = strtok(nullptr, " \n"), field++) {
 		if (field == STATE)
 			buf_printf(&x->out, " %.1s", state(x, at));
 		else if ((field >= PARENT && field <= SESSION) || field == TERMINAL_GROUP)
@@ -162,11 +162,11 @@ static bool is_one_of(const char *line, const char *const keys[])
 
 static void write_status(struct text *x)
 {
-	static const char *const ids[] = { "Tgid", "Pid", "PPid", "NStgid", "NSpid", "NSpgid", "NSsid", NULL };
-	static const char *const memory[] = { "VmHWM", "VmRSS", "RssAnon", NULL };
-	static const char *const none[] = { "RssFile", "RssShmem", "VmSwap", NULL };
+	static const char *const ids[] = { "Tgid", "Pid", "PPid", "NStgid", "NSpid", "NSpgid", "NSsid", nullptr };
+	static const char *const memory[] = { "VmHWM", "VmRSS", "RssAnon", nullptr };
+	static const char *const none[] = { "RssFile", "RssShmem", "VmSwap", nullptr };
 	static const char *const zero[] = {
-		"TracerPid", "Ngid", "Cpus_allowed_list", "voluntary_ctxt_switches", "nonvoluntary_ctxt_switches", NULL,
+		"TracerPid", "Ngid", "Cpus_allowed_list", "voluntary_ctxt_switches", "nonvoluntary_ctxt_switches", nullptr,
 	};
 
 	for (char *line = x->real, *end; (end = strchr(line, '\n')); line = end + 1) {
@@ -175,7 +175,7 @@ static void write_status(struct text *x)
 		*end = '\0';
 		buf_printf(&x->out, "%.*s", key, line);
 		if (is_one_of(line, ids))
-			for (char *at = strtok(line + key, "\t "); at; at = strtok(NULL, "\t "))
+			for (char *at = strtok(line + key, "\t "); at; at = strtok(nullptr, "\t "))
 				buf_printf(&x->out, "\t%d", id_of(atoi(at)));
 		else if (is_one_of(line, memory))
 			buf_printf(&x->out, "\t%8" PRIu64 " kB", data_pages(x) * (uint64_t)sysconf(_SC_PAGESIZE) / 1024);
@@ -238,17 +238,17 @@ static const struct {
 	void (*write)(struct text *);
 	void (*convert)(struct buf *out, char *real);   /* if there is no `write` */
 } texts[] = {
-	{ "uptime", false, write_uptime, NULL }, { "loadavg", false, write_loadavg, NULL },
-	{ "stat", false, write_machine, NULL }, { "online", false, write_online, NULL },
-	{ "uuid", false, write_random, NULL }, { "boot_id", false, write_boot, NULL },
-	{ "softirqs", false, write_counters, NULL },
-	{ "meminfo", false, NULL, proc_machine_meminfo }, { "vmstat", false, NULL, proc_machine_vmstat },
-	{ "cpuinfo", false, NULL, proc_machine_cpuinfo }, { "interrupts", false, NULL, proc_machine_interrupts },
-	{ "diskstats", false, NULL, proc_machine_diskstats }, { "swaps", false, NULL, proc_machine_swaps },
-	{ "stat", true, write_stat, NULL }, { "statm", true, write_pages, NULL }, { "status", true, write_status, NULL },
-	{ "maps", true, write_maps, NULL }, { "io", true, write_counters, NULL }, { "schedstat", true, write_counters, NULL },
-	{ "dev", true, write_counters, NULL }, { "snmp6", true, write_counters, NULL }, { "netstat", true, write_counters, NULL },
-	{ "cgroup", true, write_no_cgroup, NULL },
+	{ "uptime", false, write_uptime, nullptr }, { "loadavg", false, write_loadavg, nullptr },
+	{ "stat", false, write_machine, nullptr }, { "online", false, write_online, nullptr },
+	{ "uuid", false, write_random, nullptr }, { "boot_id", false, write_boot, nullptr },
+	{ "softirqs", false, write_counters, nullptr },
+	{ "meminfo", false, nullptr, proc_machine_meminfo }, { "vmstat", false, nullptr, proc_machine_vmstat },
+	{ "cpuinfo", false, nullptr, proc_machine_cpuinfo }, { "interrupts", false, nullptr, proc_machine_interrupts },
+	{ "diskstats", false, nullptr, proc_machine_diskstats }, { "swaps", false, nullptr, proc_machine_swaps },
+	{ "stat", true, write_stat, nullptr }, { "statm", true, write_pages, nullptr }, { "status", true, write_status, nullptr },
+	{ "maps", true, write_maps, nullptr }, { "io", true, write_counters, nullptr }, { "schedstat", true, write_counters, nullptr },
+	{ "dev", true, write_counters, nullptr }, { "snmp6", true, write_counters, nullptr }, { "netstat", true, write_counters, nullptr },
+	{ "cgroup", true, write_no_cgroup, nullptr },
 };
 
 /* Reads the kernel's text, and appends a NUL. */
@@ -308,7 +308,7 @@ void proc_file_read(struct thread *t)
 {
 	char path[256];
 	const char *name;
-	struct buf real = { 0 };
+	struct buf real = {};
 	struct text x = { .t = t };
 
 	if (!procfs_readlink(path, sizeof(path), PROCFS_PATH(PROC "%d/fd/%d", t->tid, (int)t->call.args[0])))

@@ -43,8 +43,8 @@ static const struct { const char *meminfo, *vmstat[2]; uint64_t kib; } amounts[]
 	{ "Hugepagesize", { 0 }, 2048 },
 	{ "DirectMap4k", { 0 }, SMALL_MAPPED },
 	{ "DirectMap2M", { 0 }, TOTAL - SMALL_MAPPED },
-	{ NULL, { "nr_dirty_threshold" }, FREE / 5 },
-	{ NULL, { "nr_dirty_background_threshold" }, FREE / 10 },
+	{ nullptr, { "nr_dirty_threshold" }, FREE / 5 },
+	{ nullptr, { "nr_dirty_background_threshold" }, FREE / 10 },
 };
 
 static bool is_field(const char *line, const char *name)
@@ -63,7 +63,7 @@ static uint64_t amount_kib(const char *line)
 
 void proc_machine_meminfo(struct buf *out, char *real)
 {
-	for (char *line = strtok(real, "\n"); line; line = strtok(NULL, "\n")) {
+	for (char *line = strtok(real, "\n"); line; line = strtok(nullptr, "\n")) {
 		const int key = (int)strcspn(line, ":") + 1;
 
 		buf_printf(out, "%-15.*s %*" PRIu64 "%s\n", key, line, 23 - MAX(key, 15), amount_kib(line),
@@ -73,7 +73,7 @@ void proc_machine_meminfo(struct buf *out, char *real)
 
 void proc_machine_vmstat(struct buf *out, char *real)
 {
-	for (char *line = strtok(real, "\n"); line; line = strtok(NULL, "\n")) {
+	for (char *line = strtok(real, "\n"); line; line = strtok(nullptr, "\n")) {
 		const uint64_t unit_kib = is_field(line, "nr_kernel_stack") ? 1 : (uint64_t)sysconf(_SC_PAGESIZE) / 1024;
 
 		buf_printf(out, "%.*s %" PRIu64 "\n", (int)strcspn(line, " "), line, amount_kib(line) / unit_kib);
@@ -87,7 +87,7 @@ void proc_machine_cpuinfo(struct buf *out, char *real)
 
 	if (end)
 		*end = '\0';
-	for (char *line = strtok(real, "\n"); line; line = strtok(NULL, "\n")) {
+	for (char *line = strtok(real, "\n"); line; line = strtok(nullptr, "\n")) {
 		const int key = (int)strcspn(line, ":");
 
 		if (!strncmp(line, "cpu MHz", 7))
@@ -100,14 +100,14 @@ void proc_machine_cpuinfo(struct buf *out, char *real)
 	buf_putc(out, '\n');
 }
 
-/* Returns the end of the next word if it is a number, or else NULL. */
+/* Returns the end of the next word if it is a number, or else nullptr. */
 static char *skip_number(char *at)
 {
 	size_t digits;
 
 	at += strspn(at, " ");
 	digits = strspn(at, "0123456789");
-	return digits && (!at[digits] || at[digits] == ' ') ? at + digits : NULL;
+	return digits && (!at[digits] || at[digits] == ' ') ? at + digits : nullptr;
 }
 
 /* Shows one column of counters, as the kernel has one for each processor that is online. */
@@ -117,7 +117,7 @@ void proc_machine_interrupts(struct buf *out, char *real)
 
 	if (line)
 		buf_printf(out, "%*sCPU0       \n", (int)strspn(line, " "), "");
-	while (line && (line = strtok(NULL, "\n"))) {
+	while (line && (line = strtok(nullptr, "\n"))) {
 		char *rest = line + strcspn(line, ":");
 
 		rest += *rest == ':';
@@ -131,7 +131,7 @@ void proc_machine_interrupts(struct buf *out, char *real)
 /* Keeps each device's numbers and name. */
 void proc_machine_diskstats(struct buf *out, char *real)
 {
-	for (char *line = strtok(real, "\n"); line; line = strtok(NULL, "\n")) {
+	for (char *line = strtok(real, "\n"); line; line = strtok(nullptr, "\n")) {
 		char *at = line;
 
 		for (int word = 0; word < 3; word++) {

@@ -15,7 +15,7 @@ static bool ioctl_succeeds(struct thread *t, int fd, uint64_t request, void *to,
 bool terminal_read(struct thread *t)
 {
 	const int fd = (int)t->call.args[0];
-	struct termios mode = { 0 };
+	struct termios mode = {};
 	uint64_t timeout_ns = sim.poll_ns;
 	int number;
 

@@ -72,7 +72,7 @@ static bool has_room(struct thread *t, int fd, bool socket, size_t bytes)
 		return bytes <= (size_t)size / 4;
 	}
 	remote_fd_call(t, (struct call){ SYS_ioctl, { (uint64_t)fd, FIONREAD } }, POINTER_ARG(2), &used, sizeof(used));
-	return !used && (long)bytes <= remote_fd_call(t, pipe_size, 0, NULL, 0);
+	return !used && (long)bytes <= remote_fd_call(t, pipe_size, 0, nullptr, 0);
 }
 
 static long write_some(struct thread *t, uint64_t at, size_t n)
@@ -384,7 +384,7 @@ void sys_connect(struct thread *t)
 {
 	int fd = (int)t->call.args[0];
 	bool blocks = descriptor_blocks(t, fd);
-	struct sockaddr_storage to = { 0 };
+	struct sockaddr_storage to = {};
 	long result;
 
 	sched.fds_changed = true;

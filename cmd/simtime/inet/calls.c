@@ -88,7 +88,7 @@ static uint64_t adapter_of(const struct thread *t)
 {
 	static const char name[] = "FAULTLINE_CLIENT=";
 	FILE *environment = fopen(PROCFS_PATH("/proc/%d/environ", t->tid), "re");
-	char *variable = NULL;
+	char *variable = nullptr;
 	size_t room = 0;
 	uint64_t owner = 0;
 
@@ -96,7 +96,7 @@ static uint64_t adapter_of(const struct thread *t)
 		return 0;
 	while (!owner && getdelim(&variable, &room, '\0', environment) > 0)
 		if (!strncmp(variable, name, strlen(name)))
-			owner = (uint64_t)(uint32_t)strtoul(variable + strlen(name), NULL, 10) + 1;
+			owner = (uint64_t)(uint32_t)strtoul(variable + strlen(name), nullptr, 10) + 1;
 	free(variable);
 	fclose(environment);
 	return owner;

@@ -15,7 +15,7 @@ static int reopen_if_closed(struct sock *s, struct thread *t)
 	if (s->pair.fd >= 0)
 		return 0;
 	s->error = 0;
-	s->tcp = (struct tcp_sock){ 0 };
+	s->tcp = (struct tcp_sock){};
 	s->local = s->requested;
 	if (pair_open(s, t, (int)t->call.args[0], 0) < 0)
 		return -ENOBUFS;

@@ -56,7 +56,7 @@ static void remove_duplicates(struct diag_fds *fds)
 
 struct diag_fds diag_find_fds(void)
 {
-	struct buf all = { 0 };
+	struct buf all = {};
 	struct diag_fds fds;
 
 	for (const struct process *p = tasks.processes; p; p = p->next)
@@ -73,7 +73,7 @@ const struct diag_fd *diag_fd_of(const struct diag_fds *fds, uint64_t real_inode
 	const struct diag_fd key = { .real_inode = real_inode };
 
 	if (!fds->count)
-		return NULL;
+		return nullptr;
 	return bsearch(&key, fds->at, fds->count, sizeof(key), by_inode);
 }
 
@@ -163,7 +163,7 @@ static bool is_listed(const struct sock *s, int family, bool datagrams)
 struct diag_list diag_list_sockets(int family, bool datagrams)
 {
 	struct diag_fds fds = diag_find_fds();
-	struct buf list = { 0 };
+	struct buf list = {};
 
 	for (const struct sock *s = sock_list; s; s = s->next)
 		if (is_listed(s, family, datagrams) && s->state == TCP_LISTEN)

@@ -25,7 +25,7 @@ struct diag_fds {
 };
 
 struct diag_entry {
-	const struct sock *sock;        /* NULL in TCP_TIME_WAIT */
+	const struct sock *sock;        /* nullptr in TCP_TIME_WAIT */
 	int family, state;
 	struct endpoint local, remote;
 	uint64_t cookie;
@@ -45,7 +45,7 @@ struct diag_fds diag_find_fds(void);
 /* Lists the TCP sockets that are not closed, with the listeners first, or the UDP sockets that have a port. */
 struct diag_list diag_list_sockets(int family, bool datagrams);
 
-/* Returns NULL if no process has the socket. */
+/* Returns nullptr if no process has the socket. */
 const struct diag_fd *diag_fd_of(const struct diag_fds *, uint64_t real_inode);
 uint64_t diag_virtual_inode(const struct diag_fd *);
 

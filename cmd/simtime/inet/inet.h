@@ -36,7 +36,7 @@ void inet_write(struct thread *, int fd, const void *data, size_t n);
 bool inet_is_sending(void);
 /* Closes all sockets, as the death of their processes does. */
 void inet_close_all(void);
-/* Returns the whole text of a file in /proc/net for the thread's read, or NULL if it is not a list of sockets. */
+/* Returns the whole text of a file in /proc/net for the thread's read, or nullptr if it is not a list of sockets. */
 const struct buf *inet_proc_net(const struct thread *, const char *name, bool from_start);
 
 /* --- Events and timers --- */

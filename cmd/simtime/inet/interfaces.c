@@ -140,7 +140,7 @@ static int fill_ifreq(struct ifreq *r, unsigned request, int index)
 /* SIOCGIFCONF.  Without a buffer, it returns only the length. */
 static int list_addresses(const struct thread *t, uint64_t at)
 {
-	struct ifreq all[INTERFACES] = { 0 };
+	struct ifreq all[INTERFACES] = {};
 	size_t len = sizeof(all);
 	struct ifconf list;
 

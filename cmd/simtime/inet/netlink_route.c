@@ -98,7 +98,7 @@ static void dump(struct netlink_reply *r, const struct netlink_request *request)
 static bool selects_link(const struct netlink_request *request, int index)
 {
 	const char *name = interface_by_index(index).name;
-	struct ifinfomsg link = { 0 };
+	struct ifinfomsg link = {};
 
 	memcpy(&link, request->payload, MIN(request->payload_len, sizeof(link)));
 	return link.ifi_index == index || memmem(request->payload, request->payload_len, name, strlen(name) + 1);

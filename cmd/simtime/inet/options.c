@@ -26,7 +26,7 @@ struct sockopt *sockopt_find(const struct sock *s, int level, int name)
 	for (size_t i = 0; i < s->option_count; i++)
 		if (s->options[i].level == level && s->options[i].name == name)
 			return &s->options[i];
-	return NULL;
+	return nullptr;
 }
 
 int sockopt_int(const struct sock *s, int level, int name, int otherwise)
@@ -260,7 +260,7 @@ long sock_getsockopt(struct sock *s, struct thread *t)
 {
 	const int level = (int)t->call.args[1], name = (int)t->call.args[2];
 	const uint64_t value_at = t->call.args[3], len_at = t->call.args[4];
-	union value value = { .bytes = { 0 } };
+	union value value = { .bytes = {} };
 	int len, error;
 
 	if (!tracee_read(t, len_at, &len, sizeof(len)))

@@ -16,7 +16,7 @@ struct sockopt {
 	int value[8];
 };
 
-/* Returns NULL if the program has not set the option. */
+/* Returns nullptr if the program has not set the option. */
 struct sockopt *sockopt_find(const struct sock *, int level, int name);
 int sockopt_int(const struct sock *, int level, int name, int otherwise);
 /* True if the program has set the option to a value other than 0. */

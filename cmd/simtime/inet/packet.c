@@ -314,7 +314,7 @@ static void receive_packet(struct wire_walk line)
 /* The rest of the line is the record and a closing quote. */
 static void receive_orphan(struct wire_walk line)
 {
-	struct buf record = { 0 };
+	struct buf record = {};
 
 	if (wire_walk_ended(&line))
 		return;

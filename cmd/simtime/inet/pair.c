@@ -131,7 +131,7 @@ static bool connect_ends(struct ends *ends)
 	ends->tracer = -1;
 	if (connect(ends->program, (struct sockaddr *)&rendezvous.name, rendezvous.name_len))
 		return false;
-	ends->tracer = accept4(rendezvous.fd, NULL, NULL, SOCK_CLOEXEC);
+	ends->tracer = accept4(rendezvous.fd, nullptr, nullptr, SOCK_CLOEXEC);
 	if (getsockopt(ends->tracer, SOL_SOCKET, SO_PEERCRED, &peer, &len))
 		return false;
 	return peer.pid == getpid();

@@ -35,7 +35,7 @@ void pair_watch_for_room(struct sock *, bool awaits_room);
 void pair_send_eof(struct sock *);
 bool pair_has_unread(const struct sock *);
 size_t pair_unread_bytes(struct thread *, int fd);
-/* Runs recv without waiting, for at most `len` bytes but not always for all.  Appends the data to `to`, unless NULL. */
+/* Runs recv without waiting, for at most `len` bytes but not always for all.  Appends the data to `to`, unless nullptr. */
 long pair_recv(struct thread *, int fd, struct buf *to, size_t len, int flags);
 /* True if the next byte is the urgent one. */
 bool pair_is_at_mark(struct thread *, int fd);

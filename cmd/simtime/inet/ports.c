@@ -239,7 +239,7 @@ static bool wins_reuseport(const struct packet *p, uint64_t nth)
 /* Among equals, the sender's port selects one under SO_REUSEPORT.  Otherwise the newest wins. */
 struct sock *port_lookup(const struct packet *p)
 {
-	struct sock *best = NULL;
+	struct sock *best = nullptr;
 	unsigned best_score = 0;
 	uint64_t equals = 0;
 

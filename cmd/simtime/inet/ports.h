@@ -31,7 +31,7 @@ const struct port_time_wait *port_time_waits(size_t *count);
 bool port_conflicts(const struct sock *, const struct endpoint *);
 /* True if a socket of the same type has ever held the port in this run. */
 bool port_was_used(const struct sock *, uint16_t port);
-/* Returns the listener or datagram socket that receives the packet, or NULL. */
+/* Returns the listener or datagram socket that receives the packet, or nullptr. */
 struct sock *port_lookup(const struct packet *);
 
 #endif

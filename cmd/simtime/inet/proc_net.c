@@ -174,7 +174,7 @@ struct counts {
 static struct counts count_sockets(int family, bool datagrams)
 {
 	const struct diag_list list = diag_list_sockets(family, datagrams);
-	struct counts counts = { 0 };
+	struct counts counts = {};
 
 	for (size_t i = 0; i < list.count; i++) {
 		const struct diag_entry *e = &list.at[i];
@@ -295,7 +295,7 @@ static struct net_file {
 static void generate(struct net_file *file)
 {
 	FILE *stream = fopen(PROCFS_PATH("/proc/self/net/%s", file->name), "re");
-	struct buf real = { 0 };
+	struct buf real = {};
 
 	while (stream && !feof(stream) && !ferror(stream))
 		real.len += fread(buf_room(&real, BUFSIZ), 1, BUFSIZ, stream);
@@ -312,7 +312,7 @@ static struct net_file *find_file(const char *name)
 	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++)
 		if (!strcmp(name, files[i].name))
 			return &files[i];
-	return NULL;
+	return nullptr;
 }
 
 /* Such a program has the kernel's sockets. */
@@ -330,7 +330,7 @@ const struct buf *inet_proc_net(const struct thread *t, const char *name, bool f
 	struct net_file *file = find_file(name);
 
 	if (!file || has_own_network(t))
-		return NULL;
+		return nullptr;
 	if (from_start || !file->text.len)
 		generate(file);
 	return &file->text;

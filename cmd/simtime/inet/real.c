@@ -94,7 +94,7 @@ bool real_route(const struct endpoint *to, struct endpoint *from)
 {
 	const int family = endpoint_family(to);
 	const int fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	struct sockaddr_storage source = { 0 };
+	struct sockaddr_storage source = {};
 	socklen_t len = sizeof(source);
 
 	if (!call_with_address(connect, fd, family, to) && !getsockname(fd, (struct sockaddr *)&source, &len))
@@ -170,7 +170,7 @@ bool real_connect(struct sock *s, struct thread *t, bool local)
 static void accept_connections(struct sock *listener)
 {
 	for (;;) {
-		struct sockaddr_storage peer = { 0 };
+		struct sockaddr_storage peer = {};
 		socklen_t len = sizeof(peer);
 		const int fd = accept4(listener->real_fd, (struct sockaddr *)&peer, &len, SOCK_CLOEXEC);
 		struct sock *s;
@@ -233,7 +233,7 @@ int real_send(struct sock *s, const struct packet *p, const char *data)
 static void receive_datagram(struct sock *s)
 {
 	static char data[UDP_BUFFER_BYTES];
-	struct sockaddr_storage from = { 0 };
+	struct sockaddr_storage from = {};
 	socklen_t from_len = sizeof(from);
 	const ssize_t len = recvfrom(s->real_fd, data, sizeof(data), 0, (struct sockaddr *)&from, &from_len);
 	struct packet p = { .type = PACKET_UDP, .to = s->local };

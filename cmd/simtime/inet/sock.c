@@ -103,7 +103,7 @@ static struct sock *sock_of_inode(uint64_t inode)
 struct sock *sock_of_fd(const struct thread *t, int fd)
 {
 	if (!sock_list || descriptor_kind(t, fd) != KIND_INET)
-		return NULL;
+		return nullptr;
 	return sock_of_inode(descriptor_inode(t, fd));
 }
 
@@ -129,7 +129,7 @@ struct sock *sock_of_packet(const struct packet *p)
 
 bool inet_has(uint64_t inode)
 {
-	return sock_of_inode(inode) != NULL;
+	return sock_of_inode(inode) != nullptr;
 }
 
 bool inet_is_outside(const struct thread *t, int fd)
@@ -199,7 +199,7 @@ long sock_partial_result(const struct thread *t, long otherwise)
 
 int sock_read_address(const struct sock *s, const struct thread *t, uint64_t at, uint64_t len, struct endpoint *e)
 {
-	struct sockaddr_storage address = { 0 };
+	struct sockaddr_storage address = {};
 	const socklen_t bytes = (socklen_t)len;
 	int family = s->family;
 

@@ -79,7 +79,7 @@ struct sock *sock_new(int family, bool datagrams);
 void sock_collect(void);
 /* Records the inode of the program's end. */
 void sock_set_inode(struct sock *, uint64_t inode);
-/* These return NULL if there is no such socket. */
+/* These return nullptr if there is no such socket. */
 struct sock *sock_of_fd(const struct thread *, int fd);
 struct sock *sock_of_packet(const struct packet *);     /* its TCP connection */
 

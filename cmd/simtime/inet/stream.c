@@ -242,7 +242,7 @@ static long drop_available(struct sock *s, struct thread *t, const struct messag
 	const int fd = (int)t->call.args[0];
 
 	for (;;) {
-		const long got = pair_recv(t, fd, NULL, m->bytes - t->progress, 0);
+		const long got = pair_recv(t, fd, nullptr, m->bytes - t->progress, 0);
 
 		if (got <= 0)
 			return got;
@@ -262,7 +262,7 @@ static long peek_length(struct thread *t, const struct message *m)
 	const size_t unread = pair_unread_bytes(t, fd);
 
 	if (!unread)
-		return pair_recv(t, fd, NULL, 1, MSG_PEEK);     /* the end of the stream, or EAGAIN */
+		return pair_recv(t, fd, nullptr, 1, MSG_PEEK);     /* the end of the stream, or EAGAIN */
 	return (long)MIN(unread, m->bytes);
 }
 
@@ -273,7 +273,7 @@ static long discard(struct sock *s, struct thread *t, const struct message *m)
 	long result;
 
 	if (m->flags & MSG_OOB) {
-		result = pair_recv(t, fd, NULL, m->bytes, m->flags & (MSG_OOB | MSG_PEEK));
+		result = pair_recv(t, fd, nullptr, m->bytes, m->flags & (MSG_OOB | MSG_PEEK));
 	} else if (m->flags & MSG_PEEK) {
 		result = peek_length(t, m);
 	} else {

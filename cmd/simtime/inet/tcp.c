@@ -129,10 +129,10 @@ void tcp_accept_queue_add(struct sock *s)
 
 struct sock *tcp_accept_queue_first(const struct sock *listener)
 {
-	struct sock *first = NULL;
+	struct sock *first = nullptr;
 
 	if (!listener->accept_queue_len)
-		return NULL;
+		return nullptr;
 	for (struct sock *s = sock_list; s; s = s->next) {
 		if (s->listener != listener || !s->accept_order)
 			continue;
@@ -148,7 +148,7 @@ void tcp_accept_queue_remove(struct sock *s)
 	assert(s->accept_order);
 	assert(s->listener->accept_queue_len > 0);
 	s->listener->accept_queue_len--;
-	s->listener = NULL;
+	s->listener = nullptr;
 	s->accept_order = 0;
 }
 
@@ -181,7 +181,7 @@ void tcp_done(struct sock *s, int error)
 	s->state = TCP_CLOSE;
 	sock_trap_writes(s);
 	if (!s->accept_order) {
-		s->listener = NULL;
+		s->listener = nullptr;
 		tcp_detach(s);
 		buf_release(&tp->rcv_buf);
 	}

@@ -95,7 +95,7 @@ void tcp_get_info(const struct sock *, struct tcp_info *);
 void tcp_connect(struct sock *);
 /* Appends the socket to its listener's accept queue. */
 void tcp_accept_queue_add(struct sock *);
-/* Returns the listener's oldest queued connection, or NULL. */
+/* Returns the listener's oldest queued connection, or nullptr. */
 struct sock *tcp_accept_queue_first(const struct sock *listener);
 void tcp_accept_queue_remove(struct sock *);
 

@@ -90,7 +90,7 @@ void tcp_collapse(struct sock *s, struct thread *t, int fd)
 {
 	struct tcp_sock *tp = &s->tcp;
 	const size_t unread = pair_unread_bytes(t, fd);
-	struct buf all = { 0 };
+	struct buf all = {};
 
 	/* A read would lose the mark of an urgent byte, so the pair then stays as it is. */
 	if (!tp->rcv_up || tp->rcv_up + unread + tp->rcv_buf.len < tp->rcv_nxt) {
@@ -254,7 +254,7 @@ static bool accept_queue_is_full(const struct sock *listener)
 /* Handles a packet that belongs to no connection. */
 static void tcp_listen_input(const struct packet *p)
 {
-	struct sock *listener = NULL, *s;
+	struct sock *listener = nullptr, *s;
 
 	if (p->type == PACKET_RST)
 		return;

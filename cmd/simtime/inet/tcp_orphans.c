@@ -27,7 +27,7 @@ void inet_close_all(void)
 static void export_orphan(const struct sock *s)
 {
 	const struct orphan orphan = { s->family, s->uid, s->local, s->remote, s->tcp };
-	struct buf record = { 0 };
+	struct buf record = {};
 
 	buf_add(&record, &orphan, sizeof(orphan));
 	buf_add(&record, s->tcp.snd_buf.at, s->tcp.snd_buf.len);
@@ -67,9 +67,9 @@ void tcp_import_orphan(const char *record, size_t len)
 	s->tcp.active_close = false;    /* no TIME_WAIT */
 
 	/* The pointers were those of the old process. */
-	s->tcp.snd_buf = (struct buf){ 0 };
-	s->tcp.rcv_buf = (struct buf){ 0 };
-	s->tcp.ofo_queue = NULL;
+	s->tcp.snd_buf = (struct buf){};
+	s->tcp.rcv_buf = (struct buf){};
+	s->tcp.ofo_queue = nullptr;
 	buf_add(&s->tcp.snd_buf, record + sizeof(orphan), len - sizeof(orphan));
 	tcp_check_invariants(s);
 	tcp_timers_changed();

@@ -78,7 +78,7 @@ void tcp_send_control(struct sock *s, enum packet_type type)
 {
 	const struct packet p = make_header(s, type);
 
-	transmit(&s->tcp, &p, NULL);
+	transmit(&s->tcp, &p, nullptr);
 }
 
 void tcp_send_handshake(struct sock *s)
@@ -99,14 +99,14 @@ void tcp_send_delayed_ack(struct sock *s)
 	struct packet p = make_header(s, PACKET_ACK);
 
 	p.delayed = tp->rcv_nxt - tp->last_prompt_ack < BUF_BYTES_MIN;
-	transmit(tp, &p, NULL);
+	transmit(tp, &p, nullptr);
 }
 
 void tcp_send_reset(const struct packet *cause)
 {
 	const struct packet p = { .type = PACKET_RST, .from = cause->to, .to = cause->from, .id = cause->id };
 
-	packet_send(&p, NULL);
+	packet_send(&p, nullptr);
 }
 
 /* --- The stream --- */
@@ -135,7 +135,7 @@ static size_t send_segment(struct sock *s, uint64_t seq)
 	if (seq == snd_end && has_unacked_fin(tp)) {
 		p = make_header(s, PACKET_FIN);
 		p.seq = seq;
-		transmit(tp, &p, NULL);
+		transmit(tp, &p, nullptr);
 		return 1;
 	}
 	return 0;

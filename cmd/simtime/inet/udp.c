@@ -103,7 +103,7 @@ static void reject(const struct packet *p, const char *data)
 
 	if (sim.host && p->to.port == DNS_PORT && endpoint_is_own(&p->from))
 		report_unknown_name(data, p->len);
-	packet_send(&reply, NULL);
+	packet_send(&reply, nullptr);
 }
 
 void udp_input(const struct packet *p, const char *data)

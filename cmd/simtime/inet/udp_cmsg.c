@@ -53,7 +53,7 @@ static void parse_control(struct packet *p, const struct thread *t, const struct
 	union {
 		char bytes[CONTROL_BYTES_MAX + sizeof(struct in6_pktinfo)];
 		struct cmsghdr aligned;
-	} control = { .bytes = { 0 } };
+	} control = { .bytes = {} };
 	const size_t len = MIN(m->header.msg_controllen, CONTROL_BYTES_MAX);
 	struct msghdr header = { .msg_control = &control, .msg_controllen = len };
 

@@ -79,7 +79,7 @@ void notice_open(void)
 	err_observe(on_message);
 	/* The program must inherit an ignored signal, and a sanitizer keeps its handlers. */
 	for (size_t i = 0; i < sizeof(fatal) / sizeof(*fatal); i++)
-		if (!sigaction(fatal[i], NULL, &old) && old.sa_handler == SIG_DFL)
-			sigaction(fatal[i], &report, NULL);
+		if (!sigaction(fatal[i], nullptr, &old) && old.sa_handler == SIG_DFL)
+			sigaction(fatal[i], &report, nullptr);
 	send_notice(NOTICE_STARTED, "", "");
 }

@@ -48,7 +48,7 @@ uint64_t procfs_number(const char *text, const char *key, int base)
 {
 	const char *at = strstr(text, key);
 
-	return at ? strtoull(at + strlen(key), NULL, base) : 0;
+	return at ? strtoull(at + strlen(key), nullptr, base) : 0;
 }
 
 bool procfs_has_device(uint64_t dev)
@@ -97,7 +97,7 @@ bool mapping_after(int tid, uint64_t at, struct mapping *m)
 	FILE *maps = fopen(PROCFS_PATH("/proc/%d/maps", tid), "re");
 	char line[sizeof(m->name) + 128];
 
-	*m = (struct mapping){ 0 };
+	*m = (struct mapping){};
 	if (!maps)
 		return false;
 	while (m->to <= at && fgets(line, sizeof(line), maps))

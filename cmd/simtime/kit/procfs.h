@@ -8,7 +8,7 @@
 struct procfs_path { char text[64]; };
 
 /* Formats a short path.  The macro's result is valid until the end of the calling statement. */
-__attribute__((format(printf, 1, 2)))
+[[gnu::format(printf, 1, 2)]]
 struct procfs_path procfs_path(const char *fmt, ...);
 #define PROCFS_PATH(...) procfs_path(__VA_ARGS__).text
 

@@ -10,7 +10,7 @@ struct unrepeatable {
 extern struct unrepeatable unrepeatable __asm__("simtime_unrepeatable");
 
 /* Marks the run.  Each format is reported once. */
-__attribute__((format(printf, 1, 2)))
+[[gnu::format(printf, 1, 2)]]
 void mark_unrepeatable(const char *fmt, ...);
 
 #endif

@@ -76,10 +76,10 @@ static unsigned change_of(const struct process *child)
 	return 0;
 }
 
-/* Returns the oldest child with a state change, or NULL.  *any: the call selects at least one child. */
+/* Returns the oldest child with a state change, or nullptr.  *any: the call selects at least one child. */
 static struct process *find_changed(const struct thread *t, const struct wait_options *o, bool *any)
 {
-	struct process *first = NULL;
+	struct process *first = nullptr;
 
 	*any = false;
 	for (struct process *p = tasks.processes; p; p = p->next) {
@@ -137,7 +137,7 @@ static void report(struct thread *t, const struct wait_options *o, struct proces
 		tracee_poke(t, o->info_at + offsetof(siginfo_t, si_pid), &child->id, sizeof(child->id));
 	/* Resource usage would reveal real CPU time. */
 	if (o->usage_at && written)
-		written = tracee_write(t, o->usage_at, &(struct rusage){ 0 }, sizeof(struct rusage));
+		written = tracee_write(t, o->usage_at, &(struct rusage){}, sizeof(struct rusage));
 	if (!written)
 		call_return(t, -EFAULT);
 	else if (t->call.nr == SYS_wait4)
@@ -167,7 +167,7 @@ static long reap(struct thread *t, const struct process *child)
 
 static void wait_for_change(struct thread *t, const struct wait_options *o)
 {
-	if (o->flags & WNOHANG && o->info_at && !write_siginfo(t, o->info_at, &(siginfo_t){ 0 }))
+	if (o->flags & WNOHANG && o->info_at && !write_siginfo(t, o->info_at, &(siginfo_t){}))
 		call_return(t, -EFAULT);
 	else if (o->flags & WNOHANG)
 		call_return(t, 0);

@@ -27,8 +27,8 @@ void signals_forward(void)
 	struct sigaction old;
 
 	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
-		if (!sigaction(signals[i], NULL, &old) && old.sa_handler != SIG_IGN)
-			sigaction(signals[i], &action, NULL);
+		if (!sigaction(signals[i], nullptr, &old) && old.sa_handler != SIG_IGN)
+			sigaction(signals[i], &action, nullptr);
 }
 
 bool signals_were_forwarded(void)
@@ -48,6 +48,6 @@ bool signals_poll_outside(void)
 	turn.until_ns = NEVER;
 	/* A program that has stopped itself must get the signal too. */
 	process_continue(tasks.root);
-	signals_scan(NULL);
+	signals_scan(nullptr);
 	return true;
 }

@@ -40,7 +40,7 @@ static bool waits_on(const struct wait *w, struct futex_key key, uint64_t bits)
 
 static struct thread *first_waiter(struct futex_key key, uint64_t bits)
 {
-	struct thread *first = NULL;
+	struct thread *first = nullptr;
 
 	for (struct thread *t = tasks.threads; t; t = t->next) {
 		const struct wait *w = wait_of(t);
@@ -92,7 +92,7 @@ static void hand_over(const struct thread *t, uint64_t entry, uint64_t offset)
 {
 	const uint64_t at = (entry & ~INHERITS) + offset;
 	const struct futex_key word = shared_key(t, at);
-	struct thread *next = NULL;
+	struct thread *next = nullptr;
 	uint32_t value;
 
 	if (!tracee_read(t, at, &value, sizeof(value)) || (value & FUTEX_TID_MASK) != (uint32_t)t->id)

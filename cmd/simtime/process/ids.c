@@ -187,7 +187,7 @@ void ids_ioctl(struct thread *t)
 static long get_owner(struct thread *t)
 {
 	const struct call c = { SYS_fcntl, { t->call.args[0], F_GETOWN_EX } };
-	struct f_owner_ex owner = { 0 };
+	struct f_owner_ex owner = {};
 	const long error = remote_fd_call(t, c, POINTER_ARG(2), &owner, sizeof(owner));
 
 	if (error)
@@ -200,7 +200,7 @@ static long get_owner(struct thread *t)
 void ids_fcntl(struct thread *t)
 {
 	struct call c = t->call;
-	struct f_owner_ex owner = { 0 };
+	struct f_owner_ex owner = {};
 	struct flock lock;
 	const int what = (int)c.args[1];
 

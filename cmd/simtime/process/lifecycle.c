@@ -19,7 +19,7 @@ struct thread *process_add_root(int pid)
 {
 	struct thread *t;
 
-	tasks.root = process_add(pid, NULL);
+	tasks.root = process_add(pid, nullptr);
 	tasks.root->id = ROOT_ID_MIN + (int)(rng_u64() % ROOT_IDS);
 	t = thread_add(pid, tasks.root);
 	t->id = tasks.root->id;
@@ -84,7 +84,7 @@ void process_cloned(struct thread *t, int event)
 	unsigned long tid = 0;
 	struct thread *child;
 
-	if (ptrace(PTRACE_GETEVENTMSG, t->tid, NULL, &tid))
+	if (ptrace(PTRACE_GETEVENTMSG, t->tid, nullptr, &tid))
 		return;                 /* the thread has been killed */
 	child = thread_add((int)tid, t->process);
 	child->priority = priority_inherit(t->priority);
@@ -216,7 +216,7 @@ static void process_exited(struct process *p, int status)
 	p->pidfd = -1;
 	for (struct process *c = tasks.processes; c; c = c->next)
 		if (c->parent == p)
-			c->parent = NULL;
+			c->parent = nullptr;
 	p->state_change = 0;
 	sched.epoch++;
 	sched.steps++;                    /* so that the waiters for its locks retry */
@@ -233,7 +233,7 @@ void thread_exited(int tid, int status)
 		return;
 	thread_remove(t);
 	if (sched.last == t)
-		sched.last = NULL;
+		sched.last = nullptr;
 	if (t->process && t->process->pid == tid)
 		process_exited(t->process, status);
 	else if (t->process)

@@ -58,7 +58,7 @@ void sys_sched_getaffinity(struct thread *t)
 /* The program keeps its one processor. */
 void sys_sched_setaffinity(struct thread *t)
 {
-	cpu_set_t set = { 0 };
+	cpu_set_t set = {};
 
 	if (!tracee_read(t, t->call.args[2], &set, MIN((uint32_t)t->call.args[1], sizeof(set))))
 		call_return(t, -EFAULT);

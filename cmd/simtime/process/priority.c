@@ -35,7 +35,7 @@ static bool is_fair(int policy)
 void priority_open(void)
 {
 	if (is_realtime(sched_getscheduler(0)))
-		sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){ 0 });
+		sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){});
 	if (getpriority(PRIO_PROCESS, 0) < 0)
 		setpriority(PRIO_PROCESS, 0, 0);
 }
@@ -44,7 +44,7 @@ struct priority priority_of(int tid)
 {
 	const struct thread *t = thread_find(tid);
 
-	return t ? t->priority : (struct priority){ 0 };
+	return t ? t->priority : (struct priority){};
 }
 
 struct priority priority_inherit(struct priority parent)
@@ -254,7 +254,7 @@ void sys_sched_setscheduler(struct thread *t)
 void sys_sched_setattr(struct thread *t)
 {
 	struct priority to = priority_of(target_tid(t));
-	struct attributes a = { 0 };
+	struct attributes a = {};
 
 	tracee_read(t, t->call.args[1], &a, sizeof(a));
 	if (!(a.flags & FLAG_KEEP_POLICY))

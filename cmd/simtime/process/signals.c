@@ -12,15 +12,15 @@
 
 /* --- Delivery --- */
 
-/* If the tracer has sent this SIGCHLD, returns the child that has stopped or continued.  Otherwise NULL. */
+/* If the tracer has sent this SIGCHLD, returns the child that has stopped or continued.  Otherwise nullptr. */
 static const struct process *job_change_of(const struct process *parent, const siginfo_t *info)
 {
 	if (info->si_signo != SIGCHLD || info->si_pid != getpid())
-		return NULL;
+		return nullptr;
 	for (const struct process *p = tasks.processes; p; p = p->next)
 		if (p->parent == parent && p->state_change)
 			return p;
-	return NULL;
+	return nullptr;
 }
 
 /* Translates the sender's id, hides a child's CPU time, and fills in a SIGCHLD that the tracer sent for a stop. */
@@ -56,12 +56,12 @@ void signal_deliver(struct thread *t, int signal)
 	siginfo_t info;
 
 	t->signal = signal;
-	if (ptrace(PTRACE_GETSIGINFO, t->tid, NULL, &info))
+	if (ptrace(PTRACE_GETSIGINFO, t->tid, nullptr, &info))
 		return;
 	if (is_foreign_syscall(&info))
 		refuse_foreign_syscall(t);
 	translate(t->process, &info);
-	ptrace(PTRACE_SETSIGINFO, t->tid, NULL, &info);
+	ptrace(PTRACE_SETSIGINFO, t->tid, nullptr, &info);
 	if (SIGNAL_BIT(signal) & signals_of_signalfds())
 		signals_scan(t->process);
 	if (SIGNAL_BIT(signal) & SIGNALS_IGNORED || !signal_sets_read(t, &s) || (s.caught | s.ignored) & SIGNAL_BIT(signal))
@@ -82,7 +82,7 @@ void signal_deliver(struct thread *t, int signal)
 
 static bool stops(const struct process *p, int signal)
 {
-	struct signal_sets s = { 0 };
+	struct signal_sets s = {};
 
 	for (const struct thread *t = tasks.threads; t; t = t->next)
 		if (t->process == p && signal_sets_read(t, &s))

@@ -80,7 +80,7 @@ void charge_clock_read(struct thread *t)
 	t->clock_reads++;
 	/* For a thread that spins, netfault sees the duration of the read as a wait. */
 	if (is_spinning(t))
-		sched.last = NULL;
+		sched.last = nullptr;
 	else
 		sched.now_ns = end_ns;
 	if (is_turn_over(end_ns))

@@ -26,7 +26,7 @@ uint64_t freeze_limit(uint64_t due_ns)
 /* True if the thread is stopped before a call that has not run and has no result. */
 static bool has_call(const struct thread *t)
 {
-	struct ptrace_syscall_info info = { 0 };
+	struct ptrace_syscall_info info = {};
 
 	ptrace(PTRACE_GET_SYSCALL_INFO, t->tid, sizeof(info), &info);
 	return info.op == PTRACE_SYSCALL_INFO_SECCOMP && !t->registers_dirty;
@@ -41,7 +41,7 @@ static void detach(struct thread *t)
 	}
 	if (t->registers_dirty)
 		registers_write(t->tid, &t->regs);
-	ptrace(PTRACE_DETACH, t->tid, NULL, (long)t->signal);
+	ptrace(PTRACE_DETACH, t->tid, nullptr, (long)t->signal);
 }
 
 static void report_frozen(const struct process *p)
@@ -67,8 +67,8 @@ void freeze_now(void)
 	const struct sigaction end = { .sa_handler = on_signal };
 
 	for (size_t i = 0; i < sizeof(ends) / sizeof(*ends); i++)
-		sigaction(ends[i], &end, NULL);
-	setitimer(ITIMER_REAL, &(struct itimerval){ 0 }, NULL);
+		sigaction(ends[i], &end, nullptr);
+	setitimer(ITIMER_REAL, &(struct itimerval){}, nullptr);
 	if (sim.netfault)
 		prctl(PR_SET_PDEATHSIG, SIGTERM);
 	/* Each process dies with its parent, and so with simtime, even if simtime is killed. */
@@ -85,7 +85,7 @@ void freeze_now(void)
 		if (t->process && t->process->pid == t->tid)
 			report_frozen(t->process);
 	refusals_report();
-	while (!ended_by && (waitpid(-1, NULL, 0) >= 0 || errno == EINTR))
+	while (!ended_by && (waitpid(-1, nullptr, 0) >= 0 || errno == EINTR))
 		;
 	for (const struct process *p = tasks.processes; p; p = p->next)
 		if (!p->exited)

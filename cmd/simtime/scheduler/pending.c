@@ -129,7 +129,7 @@ static void scan_after_exits(void)
 		for (const struct process *p = tasks.processes; p && expected_at_exits; p = p->next)
 			if (p != tasks.root && !p->exited && signals_pending(p, SIGKILL))
 				tracee_await_exit(p);
-		signals_scan(NULL);
+		signals_scan(nullptr);
 	}
 }
 
@@ -138,18 +138,18 @@ static bool is_scan_expected(void)
 {
 	if (!expected)
 		return false;
-	return sched.steps % SCAN_STEPS == 0 || (sched.fds_changed && schedule_due(NULL) > sched.now_ns);
+	return sched.steps % SCAN_STEPS == 0 || (sched.fds_changed && schedule_due(nullptr) > sched.now_ns);
 }
 
 void signals_scan_if_due(void)
 {
 	static sig_atomic_t last_tick;
 
-	pty_sync(NULL);
+	pty_sync(nullptr);
 	scan_after_exits();
 	/* A terminal outside the run may signal the program at any time. */
 	if ((unrepeatable.marked && last_tick != tracer.ticks) || is_scan_expected())
-		signals_scan(NULL);
+		signals_scan(nullptr);
 	last_tick = tracer.ticks;
 }
 
@@ -158,7 +158,7 @@ void signals_scan_if_due(void)
 void signals_expect(void)
 {
 	expected = true;
-	signals_scan(NULL);
+	signals_scan(nullptr);
 }
 
 void signals_expect_at_exits(void)
@@ -174,9 +174,9 @@ void signals_note_exit(void)
 void signals_note_signalfd(uint64_t mask)
 {
 	signalfd_masks |= mask;
-	syscall(SYS_rt_sigprocmask, SIG_BLOCK, NULL, &tracer_blocks, sizeof(tracer_blocks));
+	syscall(SYS_rt_sigprocmask, SIG_BLOCK, nullptr, &tracer_blocks, sizeof(tracer_blocks));
 	tracer_blocks &= signalfd_masks;
-	signals_scan(NULL);
+	signals_scan(nullptr);
 }
 
 uint64_t signals_of_signalfds(void)

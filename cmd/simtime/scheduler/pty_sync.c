@@ -15,7 +15,7 @@ static int master = -1, slave;          /* the tracer's own terminal, once the r
 
 void pty_created(void)
 {
-	if (master < 0 && openpty(&master, &slave, NULL, NULL, NULL))
+	if (master < 0 && openpty(&master, &slave, nullptr, nullptr, nullptr))
 		mark_unrepeatable("it uses a pseudo-terminal, and simtime cannot open a second one to wait for it");
 	signals_expect();
 }

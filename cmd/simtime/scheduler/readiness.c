@@ -82,7 +82,7 @@ void epoll_cache_close(struct process *p)
 {
 	if (p->epoll.open)
 		close(p->epoll.copy);
-	p->epoll = (struct epoll_cache){ 0 };
+	p->epoll = (struct epoll_cache){};
 }
 
 /* True if the cache has the descriptor.  It is added if the thread waits for it in epoll_wait. */

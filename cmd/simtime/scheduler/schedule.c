@@ -91,7 +91,7 @@ void schedule_pass_over(const struct thread *t)
 	assert(tracer.interrupted);
 	if (due != NEVER && due > sched.now_ns)
 		sched.now_ns = due;
-	sched.last = NULL;
+	sched.last = nullptr;
 }
 
 /* --- The next thread --- */
@@ -205,5 +205,5 @@ struct thread *schedule_next(void)
 			checked = sim.host;     /* on a host, only packets and timers change anything meanwhile */
 		}
 	}
-	return NULL;
+	return nullptr;
 }

@@ -39,7 +39,7 @@ struct scheduler {
 	const struct scheduler_hooks *hooks;
 	uint64_t now_ns;                /* virtual time since the start */
 	uint64_t idle_ns;               /* the part of it in which no thread was runnable */
-	struct thread *last;            /* the thread that ran last, or NULL */
+	struct thread *last;            /* the thread that ran last, or nullptr */
 	bool fds_changed;               /* descriptors may have become ready */
 	uint64_t epoch;                 /* counts the events that can change a host's descriptors while no thread runs */
 	uint64_t steps;                 /* counts trapped calls, and other events after which a retry may succeed */
@@ -62,7 +62,7 @@ extern struct turn turn __asm__("simtime_turn");
 /* --- schedule.c --- */
 
 void schedule_open(const struct scheduler_hooks *);
-/* Returns the next thread to run, advancing time if none is runnable.  NULL: the program has exited. */
+/* Returns the next thread to run, advancing time if none is runnable.  nullptr: the program has exited. */
 struct thread *schedule_next(void);
 /* Returns the earliest time at which a timer or another thread is due. */
 uint64_t schedule_due(const struct thread *except);
@@ -129,7 +129,7 @@ bool signal_sets_read(const struct thread *, struct signal_sets *);
 bool signals_pending(const struct process *, int signal);
 /* True if the thread has a pending signal that interrupts its current wait. */
 bool signals_interrupt_wait(const struct thread *);
-/* Marks the waits that a pending signal interrupts.  NULL: in all processes. */
+/* Marks the waits that a pending signal interrupts.  nullptr: in all processes. */
 void signals_scan(const struct process *);
 /* Scans if a signal may have come without a trapped call.  Call it before each choice of a thread. */
 void signals_scan_if_due(void);
@@ -147,7 +147,7 @@ uint64_t signals_of_signalfds(void);    /* the union of those masks */
 
 void pty_created(void);
 bool pty_exists(void);
-/* Waits until the kernel has processed the last transfer on a terminal.  `next`: whose call runs next, or NULL. */
+/* Waits until the kernel has processed the last transfer on a terminal.  `next`: whose call runs next, or nullptr. */
 void pty_sync(const struct thread *next);
 
 /* --- stretch.c --- */
@@ -169,7 +169,7 @@ void freeze_if_due(void);
 /* Call before a thread ends its process, by this signal or, with 0, by an exit.  Does not return if netfault holds that death. */
 void freeze_if_dying(struct thread *, int signal);
 /* Leaves all processes stopped until they or the tracer are killed. */
-__attribute__((noreturn))
+[[noreturn]]
 void freeze_now(void);
 
 #endif

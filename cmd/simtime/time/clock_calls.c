@@ -65,7 +65,7 @@ void sys_time(struct thread *t)
 void sys_times(struct thread *t)
 {
 	const uint64_t tick_ns = SECOND_NS / 100;
-	struct tms used = { 0 };
+	struct tms used = {};
 
 	charge_clock_read(t);
 	used.tms_utime = (clock_t)(clock_cpu() / tick_ns);
@@ -75,7 +75,7 @@ void sys_times(struct thread *t)
 void sys_getrusage(struct thread *t)
 {
 	const int who = (int)t->call.args[0];
-	struct rusage usage = { 0 };
+	struct rusage usage = {};
 
 	if (who < RUSAGE_CHILDREN || who > RUSAGE_THREAD)
 		return;

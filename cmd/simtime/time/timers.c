@@ -30,7 +30,7 @@ struct timer *timer_find_fd(const struct process *p, int fd)
 		return m;
 	eventfd = eventfd_identity(p, fd);
 	if (!eventfd)
-		return NULL;
+		return nullptr;
 	m = timers;
 	while (m && m->eventfd != eventfd)
 		m = m->next;

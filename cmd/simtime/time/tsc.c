@@ -74,8 +74,8 @@ static void replace_one(const struct thread *t, uint64_t address, const unsigned
 /* A quick test, because most blocks have no match. Compilers vectorize a loop over bytes only at some optimization levels. */
 static bool has_any(const unsigned char block[BLOCK + 1])
 {
-	typedef signed char lanes __attribute__((vector_size(16)));
-	lanes any = { 0 }, first, second;
+	typedef signed char lanes [[gnu::vector_size(16)]];
+	lanes any = {}, first, second;
 	uint64_t halves[2];
 
 	for (size_t i = 0; i < BLOCK; i += sizeof(lanes)) {
@@ -218,7 +218,7 @@ static void replace_all(const struct thread *t, uint64_t address, const char *pa
 {
 	const size_t page = 1 << 16;
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	struct stat file = { 0 };
+	struct stat file = {};
 	unsigned char *room;
 
 	fstat(fd, &file);
@@ -226,7 +226,7 @@ static void replace_all(const struct thread *t, uint64_t address, const char *pa
 		bytes = 0;
 	else if ((size_t)(file.st_size - offset) < bytes)
 		bytes = (size_t)(file.st_size - offset);
-	room = mmap(NULL, bytes + 2 * page, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	room = mmap(nullptr, bytes + 2 * page, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (bytes && room != MAP_FAILED &&
 	    mmap(room + page, bytes, PROT_READ, MAP_PRIVATE | MAP_FIXED | MAP_POPULATE, fd, offset) != MAP_FAILED)
 		for (size_t i = 0; i < bytes; i += BLOCK)

@@ -25,7 +25,7 @@ extern const char fast_path_read[], fast_path_write[], fast_path_close[], fast_p
 static_assert(KIND_UNKNOWN == 0 && KIND_FILE == 1, "the code of close tests for both with one comparison");
 static_assert(KIND_QUEUED_STREAM > KIND_STREAM, "the code of read tests for both with one comparison");
 
-__attribute__((used))
+[[gnu::used]]
 static void assemble_fast_path(void)
 {
 	ASM_CONSTANT(CACHED_FDS_MAX);

@@ -24,7 +24,7 @@ static enum fd_kind kind_of_socket(const struct thread *t, int fd, const struct 
 {
 	if (tracer.hooks->is_emulated_socket(st->st_ino))
 		return KIND_INET;
-	if (outside_peer(thread_find(t->tid), fd, NULL))
+	if (outside_peer(thread_find(t->tid), fd, nullptr))
 		return KIND_OUTSIDE;
 	return KIND_SOCKET;
 }
@@ -100,7 +100,7 @@ void descriptor_set_kind(const struct thread *t, int fd, enum fd_kind kind)
 		return;
 	t->process->fd_kind[fd] = (uint8_t)kind;
 	if (kind < KIND_STREAM)
-		t->process->fd_info[fd] = (struct fd_info){ 0 };
+		t->process->fd_info[fd] = (struct fd_info){};
 }
 
 struct fd_info *descriptor_info(const struct thread *t, int fd)
@@ -109,7 +109,7 @@ struct fd_info *descriptor_info(const struct thread *t, int fd)
 
 	if (is_cached(fd))
 		return &t->process->fd_info[fd];
-	uncached = (struct fd_info){ 0 };
+	uncached = (struct fd_info){};
 	return &uncached;
 }
 

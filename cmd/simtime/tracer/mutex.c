@@ -17,7 +17,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-__attribute__((used))
+[[gnu::used]]
 static void assemble_mutex_lock(void)
 {
 	ASM_CONSTANT(PAGE_AT);
@@ -66,11 +66,11 @@ struct library { const char *bytes; size_t size; };
 /* A symbol, and its address in the library's own address space. */
 struct symbol { Elf64_Sym entry; uint64_t at; };
 
-/* Returns NULL unless the file has `count` items of `size` bytes at the offset. */
+/* Returns nullptr unless the file has `count` items of `size` bytes at the offset. */
 static const void *library_part(const struct library *library, uint64_t offset, uint64_t count, size_t size)
 {
 	if (offset > library->size || count > (library->size - offset) / size)
-		return NULL;
+		return nullptr;
 	return library->bytes + offset;
 }
 
@@ -115,7 +115,7 @@ static bool find_in_file(const char *path, size_t size, struct symbol *found)
 
 	if (fd < 0)
 		return false;
-	bytes = mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0);
+	bytes = mmap(nullptr, size, PROT_READ, MAP_PRIVATE, fd, 0);
 	close(fd);
 	if (bytes == MAP_FAILED)
 		return false;
@@ -124,7 +124,7 @@ static bool find_in_file(const char *path, size_t size, struct symbol *found)
 	return exists;
 }
 
-/* Returns the symbol of the library at `path`, or NULL.  Nearly all processes have the same library. */
+/* Returns the symbol of the library at `path`, or nullptr.  Nearly all processes have the same library. */
 static const struct symbol *find_symbol(const char *path)
 {
 	static struct stat searched;
@@ -133,13 +133,13 @@ static const struct symbol *find_symbol(const char *path)
 	struct stat st;
 
 	if (stat(path, &st))
-		return NULL;
+		return nullptr;
 	if (st.st_dev != searched.st_dev || st.st_ino != searched.st_ino) {
 		searched = st;
 		exists = find_in_file(path, (size_t)st.st_size, &symbol);
 	}
 	if (!exists)
-		return NULL;
+		return nullptr;
 	return &symbol;
 }
 

@@ -20,20 +20,20 @@ static bool write_code(int fd, const char *start, const char *end, off_t at, off
 	return pwrite(fd, start, (size_t)(end - start), at) >= 0;
 }
 
-/* Fills the program's empty memfd, and maps it in the tracer.  Returns NULL if the thread has been killed. */
+/* Fills the program's empty memfd, and maps it in the tracer.  Returns nullptr if the thread has been killed. */
 static struct page *map(const struct thread *t, int fd)
 {
 	int own = open(PROCFS_PATH("/proc/%d/fd/%d", t->process->pid, fd), O_RDWR | O_CLOEXEC);
 	struct page *page;
 
 	if (own < 0 && tracee_was_killed(t))
-		return NULL;
+		return nullptr;
 	if (own < 0 || ftruncate(own, PAGE_BYTES) ||
 	    !write_code(own, vdso_code, vdso_code_end, CLOCK_CODE_AT, FAST_PATH_CODE_AT) ||
 	    !write_code(own, fast_path_code, fast_path_code_end, FAST_PATH_CODE_AT, MUTEX_CODE_AT) ||
 	    !write_code(own, mutex_code, mutex_code_end, MUTEX_CODE_AT, QUEUE_AT))
 		die(EXIT_SYSTEM, "cannot share memory with a program: %s", strerror(errno));
-	page = mmap(NULL, PAGE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, own, 0);
+	page = mmap(nullptr, PAGE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, own, 0);
 	close(own);
 	if (page == MAP_FAILED)
 		die(EXIT_SYSTEM, "cannot share memory with a program: %s", strerror(errno));
@@ -77,7 +77,7 @@ void page_close(struct process *p)
 {
 	if (p->page && --p->page->sharers == 0)
 		munmap(p->page, PAGE_BYTES);
-	p->page = NULL;
+	p->page = nullptr;
 }
 
 void page_grant(const struct thread *t, const struct page_grant *grant)

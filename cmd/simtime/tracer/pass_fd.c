@@ -20,7 +20,7 @@ static bool send_fd(struct thread *t, int receiver, int own)
 	static int sender = -1;
 	struct sockaddr_un name = { .sun_family = AF_UNIX };
 	const struct call bind_receiver = { SYS_bind, { (uint64_t)receiver, 0, sizeof(name) } };
-	struct scm_rights_message m = { { &name, sizeof(name), NULL, 0, m.control, sizeof(m.control), 0 }, { 0 } };
+	struct scm_rights_message m = { { &name, sizeof(name), nullptr, 0, m.control, sizeof(m.control), 0 }, {} };
 	struct cmsghdr *rights = CMSG_FIRSTHDR(&m.header);
 
 	snprintf(name.sun_path + 1, sizeof(name.sun_path) - 1, "simtime %d %ju", getpid(), (uintmax_t)monotonic_ns());

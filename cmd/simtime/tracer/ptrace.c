@@ -52,8 +52,8 @@ int tracer_spawn(void (*program)(void *), void *with)
 		die(EXIT_SYSTEM, "cannot make a pipe: %s", strerror(errno));
 	pid = spawn_must_start(&child, "start a process");
 	close(s.gate[0]);
-	if (ptrace(PTRACE_SEIZE, pid, NULL, options))
-		report_ptrace_denied(NULL, strerror(errno));
+	if (ptrace(PTRACE_SEIZE, pid, nullptr, options))
+		report_ptrace_denied(nullptr, strerror(errno));
 	if (write(s.gate[1], "", 1) != 1)
 		die(EXIT_SYSTEM, "cannot start a process: %s", strerror(errno));
 	close(s.gate[1]);
@@ -69,7 +69,7 @@ static void count_tick(int signal)
 /* A tick would interrupt the system calls of other exit handlers, such as that of LeakSanitizer. */
 static void stop_ticks(void)
 {
-	setitimer(ITIMER_REAL, &(struct itimerval){ 0 }, NULL);
+	setitimer(ITIMER_REAL, &(struct itimerval){}, nullptr);
 }
 
 void tracer_start_ticks(void)
@@ -77,8 +77,8 @@ void tracer_start_ticks(void)
 	const struct sigaction tick = { .sa_handler = count_tick };
 	const struct itimerval every = { { 0, TICK_US }, { 0, TICK_US } };
 
-	sigaction(SIGALRM, &tick, NULL);
-	setitimer(ITIMER_REAL, &every, NULL);
+	sigaction(SIGALRM, &tick, nullptr);
+	setitimer(ITIMER_REAL, &every, nullptr);
 	atexit(stop_ticks);
 }
 
@@ -90,7 +90,7 @@ static void resume(struct thread *t, enum __ptrace_request request)
 		registers_write(t->tid, &t->regs);
 	t->registers_dirty = false;
 	tracer.resumes++;
-	ptrace(request, t->tid, NULL, (long)t->signal);
+	ptrace(request, t->tid, nullptr, (long)t->signal);
 	t->signal = 0;
 }
 
@@ -191,7 +191,7 @@ int tracee_wait(struct thread *t)
 			if (began_ms < 0)
 				began_ms = cpu_time_ms(t->process);
 			else if (!tracer.interrupted && should_interrupt(t, (unsigned)tracer.ticks - began, began_ms))
-				tracer.interrupted = !ptrace(PTRACE_INTERRUPT, t->tid, NULL, NULL);
+				tracer.interrupted = !ptrace(PTRACE_INTERRUPT, t->tid, nullptr, nullptr);
 			continue;
 		}
 		if (WIFEXITED(status) || WIFSIGNALED(status)) {
@@ -210,7 +210,7 @@ int tracee_wait(struct thread *t)
 		/* A new thread's first stop may come before its creator's. */
 		other = thread_find(tid);
 		if (!other)
-			other = thread_add(tid, NULL);
+			other = thread_add(tid, nullptr);
 		other->started = true;
 	}
 }
@@ -219,7 +219,7 @@ bool tracee_was_killed(const struct thread *t)
 {
 	unsigned long message;
 
-	return ptrace(PTRACE_GETEVENTMSG, t->tid, NULL, &message) && errno == ESRCH;
+	return ptrace(PTRACE_GETEVENTMSG, t->tid, nullptr, &message) && errno == ESRCH;
 }
 
 void tracee_await_exit(const struct process *p)
@@ -232,6 +232,6 @@ void tracee_await_exit(const struct process *p)
 		if (tid > 0 && (WIFEXITED(status) || WIFSIGNALED(status)))
 			tracer.hooks->exited(tid, status);
 		else if (tid > 0)
-			ptrace(PTRACE_CONT, tid, NULL, NULL);
+			ptrace(PTRACE_CONT, tid, nullptr, nullptr);
 	}
 }

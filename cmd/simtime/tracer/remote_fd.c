@@ -31,7 +31,7 @@ long remote_fd_call(struct thread *t, struct call c, unsigned pointer_args, void
 
 static long get_flags(struct thread *t, int fd)
 {
-	return remote_fd_call(t, (struct call){ SYS_fcntl, { (uint64_t)fd, F_GETFL } }, 0, NULL, 0);
+	return remote_fd_call(t, (struct call){ SYS_fcntl, { (uint64_t)fd, F_GETFL } }, 0, nullptr, 0);
 }
 
 bool descriptor_blocks(struct thread *t, int fd)
@@ -45,7 +45,7 @@ void descriptor_set_blocking(struct thread *t, int fd, bool blocks)
 
 	if (!blocks)
 		flags |= O_NONBLOCK;
-	remote_fd_call(t, (struct call){ SYS_fcntl, { (uint64_t)fd, F_SETFL, (uint64_t)flags } }, 0, NULL, 0);
+	remote_fd_call(t, (struct call){ SYS_fcntl, { (uint64_t)fd, F_SETFL, (uint64_t)flags } }, 0, nullptr, 0);
 }
 
 bool descriptor_permits(struct thread *t, int fd, short events)

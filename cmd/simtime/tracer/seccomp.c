@@ -68,7 +68,7 @@ static const struct seccomp_rule *find_rule(uint32_t nr)
 	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
 		if (rules[i].nr == nr && rules[i].modes & mode)
 			return &rules[i];
-	return NULL;
+	return nullptr;
 }
 
 /* --- Pieces of a filter.  Each starts with the call's number in the accumulator. --- */

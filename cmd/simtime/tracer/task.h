@@ -51,7 +51,7 @@ struct process {
 	bool exited;
 	int mem_fd, pidfd;
 	uint64_t vdso;
-	struct page *page;              /* NULL until its first call */
+	struct page *page;              /* nullptr until its first call */
 	uint8_t fd_kind[CACHED_FDS_MAX];
 	struct fd_info fd_info[CACHED_FDS_MAX];
 	int listener;                   /* the socket on which it last accepted a connection */
@@ -162,7 +162,7 @@ struct thread {
 	uint64_t clear_child_tid;       /* a futex to clear when it exits; or 0 */
 
 	/* files */
-	struct change *change;          /* --lose-unsynced: its call's directory change or flush; or NULL */
+	struct change *change;          /* --lose-unsynced: its call's directory change or flush; or nullptr */
 	struct point point, flush_point;        /* a synchronous write has both */
 
 	/* top level */
@@ -197,7 +197,7 @@ void tasks_free_exited(void);
 int id_of(int tid);
 int tid_of(int id);                                     /* or NO_SUCH_TID */
 int tracer_id(void);                                    /* the virtual id of simtime itself */
-struct process *process_of(const struct thread *, int id);      /* id 0: the caller's; or NULL */
+struct process *process_of(const struct thread *, int id);      /* id 0: the caller's; or nullptr */
 struct process *process_of_pidfd(const struct thread *, int fd);
 
 #endif

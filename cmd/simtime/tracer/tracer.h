@@ -28,7 +28,7 @@ struct tracer_hooks {
 	/* True if a timer or another thread waits for the running thread to stop. */
 	bool (*others_wait)(const struct thread *);
 	bool (*is_emulated_socket)(uint64_t inode);
-	/* Returns the text of a file in /proc/net for a read, or NULL if it is not a list of sockets. */
+	/* Returns the text of a file in /proc/net for a read, or nullptr if it is not a list of sockets. */
 	const struct buf *(*list_sockets)(const struct thread *, const char *name, bool from_start);
 	/* Sends what the fast path has queued for a KIND_QUEUED_STREAM. */
 	void (*send_queued)(struct thread *, int fd, const void *data, size_t n);
@@ -69,8 +69,8 @@ void tracee_await_zombie(const struct thread *);
 
 /* --- ptrace_denied.c --- */
 
-/* Exits with advice, because the kernel denies tracing (process NULL) or access to a process's memory. */
-__attribute__((noreturn))
+/* Exits with advice, because the kernel denies tracing (process nullptr) or access to a process's memory. */
+[[noreturn]]
 void report_ptrace_denied(const struct process *, const char *why);
 
 /* --- memory.c: these return false if the address is not mapped --- */
@@ -133,7 +133,7 @@ void seccomp_install(void);
 /* Starts to trap the calls that look up files by name.  The thread must be stopped before a call. */
 void seccomp_trap_lookups(struct thread *);
 /* Exits because the thread made a 32-bit call (is_foreign_syscall). */
-__attribute__((noreturn))
+[[noreturn]]
 void refuse_foreign_syscall(const struct thread *);
 
 /* --- vdso.c, page.c and fast_path.c: calls without a stop --- */

@@ -15,7 +15,7 @@ enum { VDSO_BYTES_MAX = 1 << 16 };
 
 extern const char vdso_gettimeofday[];
 
-__attribute__((used))
+[[gnu::used]]
 static void assemble_clocks(void)
 {
 	ASM_CONSTANT(PAGE_AT);

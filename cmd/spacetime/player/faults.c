@@ -74,9 +74,9 @@ static void add_to_list(struct buf *list, const struct lane *lane, const char *l
 
 static void publish_processes(const struct faults *f)
 {
-	struct fact_value status[SCENE_PROCESSES_MAX] = { 0 }, all = { 0 };
+	struct fact_value status[SCENE_PROCESSES_MAX] = {}, all = {};
 	struct scene *s = f->nodes->scene;
-	struct buf list = { 0 };
+	struct buf list = {};
 	struct active_fault *fault;
 
 	LINKED_EACH(fault, &f->active, node) {
@@ -127,7 +127,7 @@ static void start_fault(struct faults *f, size_t span_index, const struct fault_
 static void delete_fault(struct faults *f, struct active_fault *fault)
 {
 	linked_queue_remove(&f->active, &fault->node);
-	f->of_span[fault->span] = NULL;
+	f->of_span[fault->span] = nullptr;
 	fault_order_release(&fault->order);
 	free(fault);
 }
@@ -150,7 +150,7 @@ static void add_new_faults(struct faults *f, const struct trace_event *e, size_t
 		struct plan_error error;
 
 		MUST_RESERVE(f->of_span, f->span_room, i + 1);
-		f->of_span[i] = NULL;
+		f->of_span[i] = nullptr;
 		if (span_kind_in(f->model->span[i].kind, SPANS_OF_NODE | 1U << SPAN_FAULT) &&
 		    plan_parse(&order, e->fault.p, e->fault.len, true, &error) == 0)
 			start_fault(f, i, &order);
@@ -192,7 +192,7 @@ static void record_start_or_death(struct faults *f, const struct trace_event *e)
 	if (e->kind == TRACE_DEATH) {
 		record_death(f, node, e);
 	} else if (f->death[node->process]) {
-		f->death[node->process] = NULL;
+		f->death[node->process] = nullptr;
 		scene_caption(node->scene, node->process, WEIGHT_MAJOR, "%s restarts.", node->name);
 	}
 }

@@ -14,10 +14,10 @@ struct faults {
 	struct spacetime *model;
 	struct derivation *nodes;
 	struct linked_queue active;
-	struct active_fault **of_span;                  /* by the index of a fault's span; NULL unless it is active */
+	struct active_fault **of_span;                  /* by the index of a fault's span; nullptr unless it is active */
 	size_t span_room;
 	int pauses[SCENE_PROCESSES_MAX];
-	const char *death[SCENE_PROCESSES_MAX];         /* such as "crashed"; NULL while the process runs */
+	const char *death[SCENE_PROCESSES_MAX];         /* such as "crashed"; nullptr while the process runs */
 	struct links links;
 	int matched_lanes;                              /* the number of processes that `links` covers */
 	uint64_t explained_index[SCENE_PROCESSES_MAX];  /* by faults_explain_lost_entries */

@@ -7,7 +7,7 @@
 
 /* --- The links of one fault --- */
 
-/* Returns a network with only this partition or isolation, or NULL if the order is invalid.  `names` must outlive it. */
+/* Returns a network with only this partition or isolation, or nullptr if the order is invalid.  `names` must outlive it. */
 static struct fault_net *build_network(const struct derivation *nodes, const struct fault_order *order, const char **names)
 {
 	struct fault_options options = { .nodes = names, .node_count = nodes->names.count, .calm_ns = FAULT_NEVER };
@@ -26,13 +26,13 @@ static struct fault_net *build_network(const struct derivation *nodes, const str
 		rest += name.len;
 	}
 	if (count > FAULT_NODES_MAX)
-		return NULL;
+		return nullptr;
 	options.clients_known = names + options.node_count;
 	options.clients_known_count = count - options.node_count;
 	net = fault_net_new(&options, &bad, &why);
 	if (net && fault_net_order(net, 0, order, &out)) {
 		fault_net_free(net);
-		return NULL;
+		return nullptr;
 	}
 	return net;
 }

@@ -104,7 +104,7 @@ static void add_connection_event(struct player *p, const struct trace_event *e)
 static void add_file_fault(struct player *p, const struct trace_event *e)
 {
 	const struct replica *node = derive_find_node(&p->derivation, e->node);
-	struct buf sentence = { 0 };
+	struct buf sentence = {};
 
 	if (!node || node->process == SCENE_HIDDEN)
 		return;

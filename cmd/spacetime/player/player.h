@@ -17,7 +17,7 @@ struct player;
 /* Uses the options' title and selections. */
 struct player *player_new(const struct spacetime_options *, enum player_format);
 /* Adds the next event, the header first.  Returns false if the selection is too large, and then cannot be written. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool player_add(struct player *, const struct trace_event *, struct player_excess *);
 /* For spacetime_nobody. */
 const struct spacetime *player_model(const struct player *);

@@ -133,7 +133,7 @@ static void add_delivery(const struct transits *view, const struct message *m, c
 		campaign_delivered(derive_find_node(view->derivation, m->src), dest, &body);
 	derive_delivered(view->derivation, m->src, m->dest, &body);
 	if (copy->is_shown)
-		scene_end_transit(view->scene, copy->transit, NULL);
+		scene_end_transit(view->scene, copy->transit, nullptr);
 	if (view->scene->has_changed)
 		scene_caption(view->scene, 0, WEIGHT_MESSAGE, "%s receives “%s” from %s.", m->dest.p, label_of(view, m, copy), m->src.p);
 }

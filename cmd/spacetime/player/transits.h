@@ -12,7 +12,7 @@ struct transits {
 	struct faults *faults;
 };
 
-/* Returns the scene's process for a lane, or SCENE_HIDDEN for NULL. */
+/* Returns the scene's process for a lane, or SCENE_HIDDEN for nullptr. */
 int transits_process(const struct transits *, const struct lane *);
 
 void transits_add_send(const struct transits *, const struct trace_event *);

@@ -24,7 +24,7 @@ const char *opt_advice(const struct opt_tool *tool, const char *word)
 	for (const struct opt_guess *guess = tool->guesses; guess && guess->words; guess++)
 		if (opt_is_among(guess->words, word))
 			return guess->advice;
-	return NULL;
+	return nullptr;
 }
 
 const struct opt_command *opt_command_alias(const struct opt_command *(*command)(size_t), const char *name)
@@ -34,12 +34,12 @@ const struct opt_command *opt_command_alias(const struct opt_command *(*command)
 	for (size_t i = 0; (c = command(i)); i++)
 		if (opt_is_among(c->elsewhere, name) || opt_is_among(c->name, name))
 			return c;
-	return NULL;
+	return nullptr;
 }
 
 const char *opt_command_near(const struct opt_command *(*command)(size_t), const char *name)
 {
-	const char *names[OPT_COMMANDS_MAX + 1] = { NULL };
+	const char *names[OPT_COMMANDS_MAX + 1] = { nullptr };
 
 	for (size_t i = 0; command(i); i++)
 		names[i] = command(i)->name;

@@ -19,7 +19,7 @@ static int parse_two_digits(const char *text)
 	return 10 * (text[0] - '0') + text[1] - '0';
 }
 
-/* Parses Z, +HH, +HHMM or +HH:MM after optional white space. Returns the rest of the text, or NULL. */
+/* Parses Z, +HH, +HHMM or +HH:MM after optional white space. Returns the rest of the text, or nullptr. */
 static const char *parse_zone(const char *text, int *east_seconds)
 {
 	int sign, hours, minutes = 0;
@@ -28,7 +28,7 @@ static const char *parse_zone(const char *text, int *east_seconds)
 	if (*text == 'Z')
 		return text + 1;
 	if ((*text != '+' && *text != '-') || strspn(text + 1, DIGITS) < 2)
-		return NULL;
+		return nullptr;
 	sign = *text == '-' ? -1 : 1;
 	hours = parse_two_digits(text + 1);
 	text += strlen("+HH");
@@ -36,7 +36,7 @@ static const char *parse_zone(const char *text, int *east_seconds)
 		text++;
 	if (isdigit((unsigned char)*text)) {
 		if (!isdigit((unsigned char)text[1]) || *text > '5')
-			return NULL;
+			return nullptr;
 		minutes = parse_two_digits(text);
 		text += strlen("MM");
 	}
@@ -46,21 +46,21 @@ static const char *parse_zone(const char *text, int *east_seconds)
 
 const char *date_parse(const char *text, struct date *date)
 {
-	struct tm time = { 0 };
+	struct tm time = {};
 	const char *p = strptime(text, "%Y-%m-%d", &time), *end;
 	int east_seconds = 0;
 
 	if (!p || (*p != 'T' && *p != ' '))
-		return NULL;
+		return nullptr;
 	p = strptime(p + 1, "%H:%M:%S", &time);
 	if (!p)
-		return NULL;
+		return nullptr;
 	*date = (struct date){ .fraction = p };
 	if (*p == '.')
 		date->digits = (int)strspn(++date->fraction, DIGITS);
 	p = date->fraction + date->digits;
 	end = parse_zone(p, &east_seconds);
-	date->zoned = end != NULL;
+	date->zoned = end != nullptr;
 	date->seconds = timegm(&time) - east_seconds;
 	return end ? end : p;
 }
@@ -85,7 +85,7 @@ const char *date_now(void)
 /* strptime accepts February 30, which timegm then moves to March. */
 static bool day_exists(const char *text)
 {
-	struct tm day = { 0 };
+	struct tm day = {};
 	int number;
 
 	if (!strptime(text, "%Y-%m-%d", &day))
@@ -119,7 +119,7 @@ uint64_t date_option(const struct opt_state *o)
 	int64_t seconds;
 
 	if (*text && !text[strspn(text, DIGITS)])
-		seconds = strtoll(text, NULL, 10);
+		seconds = strtoll(text, nullptr, 10);
 	else
 		seconds = read_date(o, text);
 	if (seconds < 1 || seconds > UINT32_MAX)

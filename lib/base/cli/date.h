@@ -15,7 +15,7 @@ struct date {
 	bool zoned;
 };
 
-/* Parses the start of the text.  Returns the first byte after the date, or NULL. */
+/* Parses the start of the text.  Returns the first byte after the date, or nullptr. */
 const char *date_parse(const char *text, struct date *);
 
 /* Writes a Unix time of at most 32 bits as 2026-01-31T12:00:00Z. */

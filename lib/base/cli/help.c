@@ -142,7 +142,7 @@ static void put_main_options(const struct opt_tool *tool, const char *names)
 			put_option(&tool->options[i], indent + 2);
 }
 
-/* Prints the command's options, or all options if `command` is NULL. */
+/* Prints the command's options, or all options if `command` is nullptr. */
 static void put_options(const struct opt_tool *tool, const struct opt_command *command)
 {
 	char text[LABEL_BYTES_MAX];
@@ -160,7 +160,7 @@ static void put_options(const struct opt_tool *tool, const struct opt_command *c
 			continue;
 		if (heading)
 			printf(*heading ? "\n%s:\n" : "\n", heading);
-		heading = NULL;
+		heading = nullptr;
 		put_option(o, indent);
 	}
 }
@@ -175,7 +175,7 @@ static size_t command_label(char *text, const struct opt_command *c)
 	return columns(text, (size_t)length);
 }
 
-/* Prints the commands with these names, or all commands under their headings if `names` is NULL. */
+/* Prints the commands with these names, or all commands under their headings if `names` is nullptr. */
 static void put_commands(const struct opt_command *(*command)(size_t), const char *names)
 {
 	char text[LABEL_BYTES_MAX];
@@ -198,7 +198,7 @@ static void put_commands(const struct opt_command *(*command)(size_t), const cha
 
 void opt_print_commands(const struct opt_command *(*command)(size_t))
 {
-	put_commands(command, NULL);
+	put_commands(command, nullptr);
 }
 
 /* --- The whole page --- */
@@ -226,7 +226,7 @@ static void put_command(const struct opt_tool *tool, const struct opt_command *c
 
 void opt_help(const struct opt_tool *tool, const char *about)
 {
-	const struct opt_command *command = tool->command && about ? opt_command(tool, about) : NULL;
+	const struct opt_command *command = tool->command && about ? opt_command(tool, about) : nullptr;
 
 	if (command) {
 		put_command(tool, command, false);
@@ -262,7 +262,7 @@ static void put_brief(const struct opt_tool *tool)
 
 void opt_help_briefly(const struct opt_tool *tool, const char *about)
 {
-	const struct opt_command *command = tool->command && about ? opt_command(tool, about) : NULL;
+	const struct opt_command *command = tool->command && about ? opt_command(tool, about) : nullptr;
 
 	if (command) {
 		put_command(tool, command, true);

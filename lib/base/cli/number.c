@@ -13,7 +13,7 @@
 uint64_t opt_number(const struct opt_state *s, uint64_t min, uint64_t max)
 {
 	uint64_t value;
-	const char *end = digits_read(s->argument, NULL, &value);
+	const char *end = digits_read(s->argument, nullptr, &value);
 
 	if (!end || *end || value < min || value > max)
 		die_usage("%s '%s': must be a whole number from %ju to %ju", s->given, s->argument,
@@ -25,7 +25,7 @@ static const char size_units[] = "KMGT";
 
 static bool read_size(const char *text, uint64_t *value)
 {
-	const char *end = digits_read(text, NULL, value);
+	const char *end = digits_read(text, nullptr, value);
 
 	if (!end || !*end)
 		return end;
@@ -36,7 +36,7 @@ static bool read_size(const char *text, uint64_t *value)
 uint64_t opt_size(const struct opt_state *s, uint64_t min, uint64_t max)
 {
 	uint64_t value;
-	struct buf range = { 0 };
+	struct buf range = {};
 
 	if (read_size(s->argument, &value) && value >= min && value <= max)
 		return value;
@@ -49,7 +49,7 @@ uint64_t opt_size(const struct opt_state *s, uint64_t min, uint64_t max)
 /* Parses a decimal number. Only zeros may follow the sixth decimal place. */
 static bool read_millionths(const char *text, uint64_t *value)
 {
-	const char *c = digits_read(text, NULL, value);
+	const char *c = digits_read(text, nullptr, value);
 
 	if ((!c && (*text != '.' || !text[1])) || ckd_mul(value, *value, 1000000))
 		return false;

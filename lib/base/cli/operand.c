@@ -16,7 +16,7 @@ static bool starts_with(const char *text, const char *prefix, size_t len)
 
 const struct opt *opt_by_name(const struct opt_tool *tool, const char *name, size_t len)
 {
-	const struct opt *shortest = NULL, *end = tool->options + tool->count;
+	const struct opt *shortest = nullptr, *end = tool->options + tool->count;
 
 	for (const struct opt_abbreviation *a = tool->abbreviations; a && a->typed; a++)
 		if (strlen(a->typed) == len && starts_with(a->typed, name, len))
@@ -26,7 +26,7 @@ const struct opt *opt_by_name(const struct opt_tool *tool, const char *name, siz
 			shortest = o;
 	for (const struct opt *o = tool->options; shortest && o < end; o++)
 		if (starts_with(o->name, name, len) && !starts_with(o->name, shortest->name, strlen(shortest->name)))
-			return NULL;
+			return nullptr;
 	return shortest;
 }
 
@@ -35,7 +35,7 @@ const struct opt *opt_by_letter(const struct opt_tool *tool, int letter)
 	for (size_t i = 0; i < tool->count; i++)
 		if (opt_letter(&tool->options[i]) == letter)
 			return &tool->options[i];
-	return NULL;
+	return nullptr;
 }
 
 static bool has_digits(const struct opt_tool *tool)
@@ -53,34 +53,34 @@ static bool is_operand(const struct opt_words *w, const char *word)
 	return w->ended || word[0] != '-' || !word[1] || (*first >= '0' && *first <= '9' && !has_digits(w->tool));
 }
 
-/* The option whose argument is the next word, or NULL. */
+/* The option whose argument is the next word, or nullptr. */
 static const struct opt *wanting(const struct opt_tool *tool, const char *word)
 {
-	const struct opt *o = NULL;
+	const struct opt *o = nullptr;
 
 	if (word[1] == '-') {
 		if (!strchr(word, '='))
 			o = opt_by_name(tool, word + 2, strlen(word + 2));
-		return o && o->argument ? o : NULL;
+		return o && o->argument ? o : nullptr;
 	}
 	while (*++word) {
 		o = opt_by_letter(tool, *word);
 		if (o && o->argument)
-			return word[1] ? NULL : o;
+			return word[1] ? nullptr : o;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Counts the operands before the command to be run: 2 for `lock NAME -- COMMAND`. SIZE_MAX if it takes none. */
 static size_t own_operands(const struct opt_tool *tool, const char *first)
 {
-	const struct opt_command *c = NULL;
+	const struct opt_command *c = nullptr;
 	const char *command;
 	size_t own = 1;
 
 	for (size_t i = 0; tool->command && (c = tool->command(i)) && strcmp(c->name, first) != 0;)
 		i++;
-	command = c ? strstr(c->operands, "-- ") : NULL;
+	command = c ? strstr(c->operands, "-- ") : nullptr;
 	if (!command)
 		return SIZE_MAX;
 	for (const char *p = c->operands; p < command; p++)
@@ -91,12 +91,12 @@ static size_t own_operands(const struct opt_tool *tool, const char *first)
 bool opt_word(struct opt_words *w, char *word)
 {
 	if (w->wants) {
-		w->wants = NULL;
+		w->wants = nullptr;
 		return false;
 	}
 	if (!is_operand(w, word)) {
 		w->ended = !strcmp(word, "--");
-		w->wants = w->ended ? NULL : wanting(w->tool, word);
+		w->wants = w->ended ? nullptr : wanting(w->tool, word);
 		return false;
 	}
 	if (!w->operands)

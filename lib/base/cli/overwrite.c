@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The command line in its original order.  It ends with NULL. */
+/* The command line in its original order.  It ends with nullptr. */
 static char **typed;
 
 void overwrite_init(int argc, char *const *argv)
@@ -77,7 +77,7 @@ static char *plain_path(const char *path)
 
 	if (!realpath(path, real))
 		return must_strdup(path);
-	relative = getcwd(here, sizeof(here)) ? path_below(real, here) : NULL;
+	relative = getcwd(here, sizeof(here)) ? path_below(real, here) : nullptr;
 	return must_strdup(relative && strcmp(relative, ".") != 0 ? relative : real);
 }
 
@@ -85,7 +85,7 @@ static char *plain_path(const char *path)
 static void put_word(struct buf *command, const char *word, const char *argument, const char *replacement)
 {
 	const size_t len = strlen(word), tail = strlen(argument);
-	struct buf changed = { 0 };
+	struct buf changed = {};
 
 	if (len >= tail && word + len - tail == argument)
 		buf_printf(&changed, "%.*s%s%c", (int)(len - tail), word, replacement, '\0');
@@ -96,7 +96,7 @@ static void put_word(struct buf *command, const char *word, const char *argument
 [[noreturn]] static void refuse(const char *argument, const char *output, const char *input, const char *alternative)
 {
 	const char *unused = path_unused(plain_path(argument), ".new");
-	struct buf command = { 0 }, as = { 0 };
+	struct buf command = {}, as = {};
 	struct stat in;
 
 	if (!strcmp(input, "-"))

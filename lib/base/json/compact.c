@@ -1,7 +1,7 @@
 /*
  * compact: see compact.h.
  *
- * A recursive descent, which keeps its state in registers.  Each function returns the position after its value, or NULL.
+ * A recursive descent, which keeps its state in registers.  Each function returns the position after its value, or nullptr.
  * The line ends in '}', so only a string or a container can reach the end.
  */
 #include "lib/base/json/compact.h"
@@ -24,13 +24,13 @@ static const char *scan_special_string(const struct line *line, const char *p, b
 	while (p != line->end && *p != '"') {
 		p = json_special_end(p, line->end, escaped, &wrong);
 		if (!p)
-			return NULL;
+			return nullptr;
 		p = plain_end(p, line->start, line->end);
 	}
-	return p == line->end ? NULL : p + 1;
+	return p == line->end ? nullptr : p + 1;
 }
 
-__attribute__((always_inline))
+[[gnu::always_inline]]
 static inline const char *scan_value(const struct line *line, const char *p, size_t depth, struct wire_value *value)
 {
 	const char *wrong;
@@ -48,7 +48,7 @@ static inline const char *scan_value(const struct line *line, const char *p, siz
 	if (*p != '{' && *p != '[')
 		return token_literal_end(p, line->end);
 	p = scan_container(line, p, depth + 1);
-	return p == line->end ? NULL : p;
+	return p == line->end ? nullptr : p;
 }
 
 /* One of 64 bits, which differs for most names of an object.  An empty name lies between its quotes. */
@@ -59,7 +59,7 @@ static inline uint64_t name_bit(struct wire_text name)
 	return UINT64_C(1) << (first + 3 * last + 9 * name.len) % 64;
 }
 
-__attribute__((noinline))
+[[gnu::noinline]]
 static bool is_duplicate(const struct wire_text *names, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
@@ -74,7 +74,7 @@ static inline struct json_member *add_member(struct json_members *members, struc
 	return members->count++ < JSON_MEMBERS_MAX ? &members->at[members->count - 1] : unused;
 }
 
-__attribute__((always_inline))
+[[gnu::always_inline]]
 static inline const char *scan_object(const struct line *line, const char *p, size_t depth, bool is_reported)
 {
 	struct wire_text names[NAMES_MAX];
@@ -86,10 +86,10 @@ static inline const char *scan_object(const struct line *line, const char *p, si
 		struct json_member unused, *member;
 
 		if (UNLIKELY(quote == line->end || quote[0] != '"' || quote[1] != ':'))
-			return NULL;
+			return nullptr;
 		names[count] = name;
 		if (UNLIKELY(seen & name_bit(name)) && is_duplicate(names, count))
-			return NULL;
+			return nullptr;
 		seen |= name_bit(name);
 		member = is_reported ? add_member(line->members, &unused) : &unused;
 		member->name = name;
@@ -97,13 +97,13 @@ static inline const char *scan_object(const struct line *line, const char *p, si
 		member->escaped = member->value.escaped = false;
 		p = scan_value(line, quote + 2, depth, &member->value);
 		if (UNLIKELY(!p))
-			return NULL;
+			return nullptr;
 		member->value.json = (struct wire_text){ quote + 2, (size_t)(p - quote - 2) };
 		if (*p != ',')
-			return *p == '}' ? p + 1 : NULL;
+			return *p == '}' ? p + 1 : nullptr;
 		p++;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static inline const char *scan_array(const struct line *line, const char *p, size_t depth)
@@ -112,16 +112,16 @@ static inline const char *scan_array(const struct line *line, const char *p, siz
 
 	while ((p = scan_value(line, p, depth, &unused))) {
 		if (*p != ',')
-			return *p == ']' ? p + 1 : NULL;
+			return *p == ']' ? p + 1 : nullptr;
 		p++;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static const char *scan_container(const struct line *line, const char *p, size_t depth)
 {
 	if (UNLIKELY(depth > DEPTH_MAX))
-		return NULL;
+		return nullptr;
 	if (depth > line->members->depth)
 		line->members->depth = depth;
 	if (*p == '[')

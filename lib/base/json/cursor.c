@@ -12,7 +12,7 @@ static bool enter(struct wire_walk *walk, struct wire_text container, char open)
 {
 	struct skip s;
 
-	*walk = (struct wire_walk){ .p = NULL };
+	*walk = (struct wire_walk){ .p = nullptr };
 	if (!container.len || *container.p != open)
 		return false;
 	s = (struct skip){ .start = container.p, .end = container.p + container.len, .p = container.p };
@@ -47,7 +47,7 @@ bool wire_walk_next(struct wire_walk *walk, struct wire_value *element)
 size_t wire_walk_tuple(struct wire_walk *walk, struct wire_text *json, struct wire_value *elements, size_t most)
 {
 	struct skip s = skip_of(walk);
-	struct wire_value unused = { 0 };
+	struct wire_value unused = {};
 	size_t count = 0;
 
 	if (UNLIKELY(*s.p != '[')) {

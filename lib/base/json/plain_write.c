@@ -43,7 +43,7 @@ static bool match_optional_session(struct matcher *m, struct plain_write *write)
 
 static bool match_before_value(struct matcher *m, struct wire_text *msg_id, struct plain_write *write)
 {
-	*msg_id = write->session = write->seq = write->stamp = (struct wire_text){ 0 };
+	*msg_id = write->session = write->seq = write->stamp = (struct wire_text){};
 	if (!MATCH(m, "{\"type\":\"write\"") || (MATCH(m, ",\"msg_id\":") && !match_integer(m, msg_id, 0)))
 		return false;
 	return match_optional_session(m, write) && MATCH(m, ",\"key\":\"") && match_string(m, &write->key, WIRE_KEY_BYTES_MAX) &&
@@ -51,7 +51,7 @@ static bool match_before_value(struct matcher *m, struct wire_text *msg_id, stru
 }
 
 /* With all calls inlined, each literal is compared as a few words, and the matcher stays in registers. */
-__attribute__((flatten))
+[[gnu::flatten]]
 bool plain_write_parse(struct wire_text body, struct plain_write *write)
 {
 	struct matcher m = { { body.p, body.p + body.len }, body.p };
@@ -81,7 +81,7 @@ static bool match_plain_value(struct matcher *m, struct wire_text *value)
 	return match_integer(m, value, 0);
 }
 
-__attribute__((flatten))
+[[gnu::flatten]]
 bool plain_write_parse_line(struct wire_text text, struct plain_write_line *line)
 {
 	struct matcher m = { { text.p, text.p + text.len }, text.p };
@@ -96,7 +96,7 @@ bool plain_write_parse_line(struct wire_text text, struct plain_write_line *line
 	       wire_walk_ended(&m.walk);
 }
 
-__attribute__((flatten))
+[[gnu::flatten]]
 bool plain_write_match(struct wire_walk *walk, struct plain_write *write)
 {
 	struct matcher m = { *walk, walk->p };

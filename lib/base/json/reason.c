@@ -56,7 +56,7 @@ static const struct old_text {
 
 static bool has_part(struct wire_text json, const char *part)
 {
-	return *part == *AT_START ? wire_text_starts(json, wire_text_of(part)) : memmem(json.p, json.len, part, strlen(part)) != NULL;
+	return *part == *AT_START ? wire_text_starts(json, wire_text_of(part)) : memmem(json.p, json.len, part, strlen(part)) != nullptr;
 }
 
 /* --- Replies --- */
@@ -90,7 +90,7 @@ static struct cause cause_of(const struct wire_line *line)
 
 	if (!wire_text_is(line->type, "error"))
 		return (struct cause){ REASON_NONE, 0 };
-	wire_fields((const char *const[]){ "code", "text", "reason", "needs_version", NULL }, line->body, field);
+	wire_fields((const char *const[]){ "code", "text", "reason", "needs_version", nullptr }, line->body, field);
 	if (field[REASON].kind == WIRE_ABSENT && field[TEXT].kind == WIRE_STRING && wire_u64(&field[CODE], &code))
 		return cause_of_text(code, field[TEXT].json);
 	return (struct cause){ reason_named(&field[REASON]), wire_u64(&field[NEEDS_VERSION], &version) ? version : 0 };

@@ -13,12 +13,12 @@ static inline bool token_is_digit(char c)
 	return c >= '0' && c <= '9';
 }
 
-/* Returns the position after one or more digits.  Without a digit, it returns NULL and sets *wrong. */
+/* Returns the position after one or more digits.  Without a digit, it returns nullptr and sets *wrong. */
 static inline const char *token_digits_end(const char *p, const char **wrong)
 {
 	if (UNLIKELY(!token_is_digit(*p))) {
 		*wrong = p;
-		return NULL;
+		return nullptr;
 	}
 	do
 		p++;
@@ -26,7 +26,7 @@ static inline const char *token_digits_end(const char *p, const char **wrong)
 	return p;
 }
 
-/* Returns the position after the number.  If a digit is missing, it returns NULL and sets *wrong to that place. */
+/* Returns the position after the number.  If a digit is missing, it returns nullptr and sets *wrong to that place. */
 static inline const char *token_number_end(const char *p, const char **wrong)
 {
 	p += *p == '-';
@@ -38,12 +38,12 @@ static inline const char *token_number_end(const char *p, const char **wrong)
 	return p;
 }
 
-/* Returns the position after true, false or null, or NULL. */
+/* Returns the position after true, false or null, or nullptr. */
 static inline const char *token_literal_end(const char *p, const char *end)
 {
 	if (end - p >= 4 && (!memcmp(p, "true", 4) || !memcmp(p, "null", 4)))
 		return p + 4;
-	return end - p >= 5 && !memcmp(p, "false", 5) ? p + 5 : NULL;
+	return end - p >= 5 && !memcmp(p, "false", 5) ? p + 5 : nullptr;
 }
 
 #endif

@@ -14,7 +14,7 @@
 #define WIRE_NUMBER_MAX (UINT64_C(1) << 53)
 
 struct wire_text {
-	const char *p;                  /* NULL: absent */
+	const char *p;                  /* nullptr: absent */
 	size_t len;
 };
 

@@ -19,7 +19,7 @@ ssize_t descriptor_send(int channel, const void *bytes, size_t len, int flags, i
 {
 	struct iovec data = { (void *)(uintptr_t)bytes, len };
 	struct msghdr message = { .msg_iov = &data, .msg_iovlen = 1 };
-	union control control = { 0 };
+	union control control = {};
 
 	if (fd >= 0) {
 		control.header = (struct cmsghdr){ .cmsg_len = CMSG_LEN(sizeof(fd)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS };
@@ -33,7 +33,7 @@ ssize_t descriptor_send(int channel, const void *bytes, size_t len, int flags, i
 ssize_t descriptor_receive(int channel, void *bytes, size_t len, int flags, int *fd)
 {
 	struct iovec data = { bytes, len };
-	union control control = { 0 };
+	union control control = {};
 	/* With the padding, there would be room for a second descriptor, which would leak. */
 	struct msghdr message = { .msg_iov = &data, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = CMSG_LEN(sizeof(*fd)) };
 	ssize_t received = recvmsg(channel, &message, flags | MSG_CMSG_CLOEXEC);

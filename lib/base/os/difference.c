@@ -7,7 +7,7 @@
 
 bool difference_find(struct difference *d, FILE *first, FILE *second)
 {
-	char *line[2] = { NULL, NULL };
+	char *line[2] = { nullptr, nullptr };
 	size_t room[2] = { 0, 0 };
 	ssize_t len[2];
 

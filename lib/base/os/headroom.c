@@ -38,7 +38,7 @@ enum {
 struct shared_claim { _Atomic uint64_t needed_bytes, held_bytes; };
 
 static struct {
-	struct shared_claim *claim;     /* NULL: the headroom is unlimited */
+	struct shared_claim *claim;     /* nullptr: the headroom is unlimited */
 	struct memory_gauge gauge;
 	int statm;                      /* of the node */
 	int64_t bytes;                  /* at the last measurement, without any margin */
@@ -54,7 +54,7 @@ static struct {
 
 static void map_claim(int fd, int protection, const char *path)
 {
-	void *claim = fd < 0 ? MAP_FAILED : mmap(NULL, sizeof(*headroom.claim), protection, MAP_SHARED, fd, 0);
+	void *claim = fd < 0 ? MAP_FAILED : mmap(nullptr, sizeof(*headroom.claim), protection, MAP_SHARED, fd, 0);
 
 	if (claim == MAP_FAILED)
 		warn("cannot map '%s', so this process ignores the memory that the others use: %s", path, strerror(errno));
@@ -125,7 +125,7 @@ uint64_t headroom_resident_bytes(void)
 	if (pread(headroom.statm, text, sizeof(text) - 1, 0) <= 0)
 		return 0;
 	resident = strtoull(text + strcspn(text, " "), &rest, 10);
-	of_files = strtoull(rest, NULL, 10);
+	of_files = strtoull(rest, nullptr, 10);
 	return (resident - of_files) * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 

@@ -44,7 +44,7 @@ static void await_orphans(void)
 		pid_t child;
 
 		do
-			child = waitpid(-1, NULL, WNOHANG);
+			child = waitpid(-1, nullptr, WNOHANG);
 		while (child > 0);
 		if (child < 0)
 			return;
@@ -52,7 +52,7 @@ static void await_orphans(void)
 	}
 }
 
-__attribute__((noreturn))
+[[noreturn]]
 static void run_init(pid_t tool, const sigset_t *signals)
 {
 	int status;
@@ -92,7 +92,7 @@ void init_if_first(char **argv)
 	if (tool > 0)
 		run_init(tool, &all);
 	leave_group();
-	sigprocmask(SIG_SETMASK, &former, NULL);
+	sigprocmask(SIG_SETMASK, &former, nullptr);
 	if (!getenv("FAULTLINE_INIT") || !argv[1])
 		return;
 	unsetenv("FAULTLINE_INIT");

@@ -65,7 +65,7 @@ static size_t write_lines(const char *text, size_t len)
 static bool append(const char *text, size_t len)
 {
 	const size_t bytes = sizeof(struct entry) + len;
-	struct entry *e = queue.bytes + bytes <= QUEUE_BYTES_MAX ? malloc(bytes) : NULL;
+	struct entry *e = queue.bytes + bytes <= QUEUE_BYTES_MAX ? malloc(bytes) : nullptr;
 
 	if (!e)
 		return false;

@@ -41,26 +41,26 @@ struct cgroup {
 static const struct hierarchy hierarchies[] = {
 	{ "memory", "cgroup", { "memory.limit_in_bytes" }, "memory.usage_in_bytes", { "total_active_file", "total_inactive_file" },
 	  "memory.kmem.usage_in_bytes" },
-	{ "", "cgroup2", { "memory.max", "memory.high" }, "memory.current", { "active_file", "inactive_file", "slab_reclaimable" }, NULL },
+	{ "", "cgroup2", { "memory.max", "memory.high" }, "memory.current", { "active_file", "inactive_file", "slab_reclaimable" }, nullptr },
 };
 
 static FILE *open_in(const char *directory, const char *name)
 {
 	char path[PATH_MAX];
 
-	return snprintf(path, sizeof(path), "%s/%s", directory, name) < (int)sizeof(path) ? fopen(path, "re") : NULL;
+	return snprintf(path, sizeof(path), "%s/%s", directory, name) < (int)sizeof(path) ? fopen(path, "re") : nullptr;
 }
 
 static uint64_t read_limit(const char *directory, const char *name)
 {
-	FILE *file = name ? open_in(directory, name) : NULL;
+	FILE *file = name ? open_in(directory, name) : nullptr;
 	uint64_t bytes = UINT64_MAX;
 	char text[32];
 
 	if (!file)
 		return bytes;
 	if (fgets(text, sizeof(text), file) && isdigit((unsigned char)*text))
-		bytes = strtoull(text, NULL, 10);
+		bytes = strtoull(text, nullptr, 10);
 	fclose(file);
 	return bytes < UNLIMITED_BYTES ? bytes : UINT64_MAX;
 }
@@ -72,7 +72,7 @@ static uint64_t stat_field(const char *text, const char *name, uint64_t absent)
 
 	for (const char *at = text; (at = strstr(at, name)); at += len)
 		if ((at == text || at[-1] == '\n') && at[len] == ' ')
-			return strtoull(at + len, NULL, 10);
+			return strtoull(at + len, nullptr, 10);
 	return absent;
 }
 
@@ -107,11 +107,11 @@ static bool list_has(char *list, const char *word)
 	return false;
 }
 
-/* Returns the path of this process' cgroup in the hierarchy, or NULL.  The caller frees it. */
+/* Returns the path of this process' cgroup in the hierarchy, or nullptr.  The caller frees it. */
 static char *find_cgroup(const char *root, const struct hierarchy *h)
 {
 	FILE *file = open_in(root, "proc/self/cgroup");
-	char *line = NULL, *path = NULL;
+	char *line = nullptr, *path = nullptr;
 	size_t room = 0;
 
 	while (file && !path && getline(&line, &room, file) > 0) {
@@ -201,8 +201,8 @@ static void search_mount(const char *root, const struct hierarchy *h, struct mou
 
 static void search_hierarchy(const char *root, const struct hierarchy *h, struct cgroup *lowest)
 {
-	char *cgroup = find_cgroup(root, h), *line = NULL;
-	FILE *file = cgroup ? open_in(root, "proc/self/mountinfo") : NULL;
+	char *cgroup = find_cgroup(root, h), *line = nullptr;
+	FILE *file = cgroup ? open_in(root, "proc/self/mountinfo") : nullptr;
 	struct mount mount;
 	size_t room = 0;
 
@@ -260,7 +260,7 @@ void memory_gauge_close(struct memory_gauge *gauge)
 	for (size_t i = 0; i < sizeof(files) / sizeof(FILE *); i++)
 		if (files[i])
 			fclose(files[i]);
-	*gauge = (struct memory_gauge){ 0 };
+	*gauge = (struct memory_gauge){};
 }
 
 static uint64_t read_number(FILE *file)
@@ -268,7 +268,7 @@ static uint64_t read_number(FILE *file)
 	char text[TEXT_BYTES];
 
 	read_text(file, text);
-	return strtoull(text, NULL, 10);
+	return strtoull(text, nullptr, 10);
 }
 
 static uint64_t unexplained_kernel_bytes(const struct memory_gauge *gauge)

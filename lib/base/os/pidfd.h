@@ -16,7 +16,7 @@ static inline int pidfd_of(pid_t pid)
 /* Sends a signal, as kill does. */
 static inline int pidfd_kill(int pidfd, int signal)
 {
-	return (int)syscall(SYS_pidfd_send_signal, pidfd, signal, NULL, 0);
+	return (int)syscall(SYS_pidfd_send_signal, pidfd, signal, nullptr, 0);
 }
 
 #endif

@@ -36,12 +36,12 @@ static bool is_executable(const char *path, struct stat *file)
 static bool find(char path[PATH_MAX], const char *program, const char *directory)
 {
 	char name[PATH_MAX], candidate[PATH_MAX];
-	struct stat first = { 0 }, file;
+	struct stat first = {}, file;
 	bool found = false;
 
 	if (strchr(program, '/'))
 		return resolve(path, program, directory) && is_executable(path, &file);
-	for (const char *entry = getenv("PATH"), *end; entry; entry = *end ? end + 1 : NULL) {
+	for (const char *entry = getenv("PATH"), *end; entry; entry = *end ? end + 1 : nullptr) {
 		int len = (int)((end = strchrnul(entry, ':')) - entry);
 
 		if (snprintf(name, sizeof(name), "%.*s%s%s", len, entry, len ? "/" : "", program) >= PATH_MAX ||
@@ -78,11 +78,11 @@ char *script_locate(const char *name, const char *directory)
 	struct stat file;
 
 	if (!resolve(path, name, directory))
-		return NULL;
+		return nullptr;
 	/* If PATH has two such programs, `find` fails and leaves the first in `path`. */
 	if (stat(path, &file) || !S_ISREG(file.st_mode))
 		(void)find(path, name, directory);
-	return stat(path, &file) || !S_ISREG(file.st_mode) ? NULL : realpath(path, NULL);
+	return stat(path, &file) || !S_ISREG(file.st_mode) ? nullptr : realpath(path, nullptr);
 }
 
 bool script_read(const char *path, char *text, size_t room)
@@ -118,7 +118,7 @@ static const char *check(const char *program, const char *directory)
 	char path[PATH_MAX], line[LINE_BYTES], *interpreter, *argument;
 
 	if (!find(path, program, directory) || !read_shebang(line, path))
-		return NULL;
+		return nullptr;
 	interpreter = line + 2 + strspn(line + 2, BLANKS);
 	argument = interpreter + strcspn(interpreter, BLANKS);
 	if (*argument)
@@ -130,7 +130,7 @@ static const char *check(const char *program, const char *directory)
 		return fault;
 	}
 	if (!*interpreter || !resolve(path, interpreter, directory) || !access(path, X_OK))
-		return NULL;
+		return nullptr;
 	snprintf(fault, sizeof(fault), "script '%.200s' needs the interpreter '%.100s' of its #! line: %s", program,
 		 interpreter, strerror(errno));
 	return fault;
@@ -149,7 +149,7 @@ const char *script_strerror(const char *program, const char *directory, int erro
 {
 	char path[PATH_MAX];
 	int before = errno;
-	const char *found = error == ENOENT || error == EACCES ? check(program, directory) : NULL;
+	const char *found = error == ENOENT || error == EACCES ? check(program, directory) : nullptr;
 
 	if (!found && error == ENOENT && find(path, program, directory))
 		found = "the file exists, but its interpreter or dynamic loader is missing";
@@ -213,7 +213,7 @@ const char *script_fault_of_command(const char *command, const char *directory)
 	char word[PATH_MAX];
 
 	if (!is_simple(command))
-		return NULL;
+		return nullptr;
 	next_program(word, command);
 	return script_fault(word, directory);
 }
@@ -225,7 +225,7 @@ const char *script_fault_of_argv(char *const *argv, const char *directory)
 	return script_fault(argv[0], directory);
 }
 
-/* Returns the options after which the program's next word is not an input, or NULL if its operands are unknown. */
+/* Returns the options after which the program's next word is not an input, or nullptr if its operands are unknown. */
 static const char *options_without_input(const char *program)
 {
 	static const char *const readers[][2] = {
@@ -236,7 +236,7 @@ static const char *options_without_input(const char *program)
 	for (size_t i = 0; i < sizeof(readers) / sizeof(*readers); i++)
 		if (pattern_matches(readers[i][0], program))
 			return readers[i][1];
-	return NULL;
+	return nullptr;
 }
 
 const char *script_first_input(const char *command) /* NOLINT(misc-no-recursion) */
@@ -251,11 +251,11 @@ const char *script_first_input(const char *command) /* NOLINT(misc-no-recursion)
 	if (!no_input && strchr(word, '/'))
 		return word;
 	if (!no_input)
-		return find(other, word, NULL) ? other : NULL;
+		return find(other, word, nullptr) ? other : nullptr;
 	/* A number is the value of an option. */
 	for (command = next_word(word, command); pattern_matches(is_shell ? "^-" : "^-|^[0-9,]+$", word); command = next_word(word, command)) {
 		if (pattern_matches(no_input, word))
-			return NULL;
+			return nullptr;
 		if (is_shell && pattern_matches("^-[a-z]*c$", word)) {
 			next_word(word, command);
 			return script_first_input(memcpy(other, word, sizeof(other)));

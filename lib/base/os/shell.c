@@ -100,7 +100,7 @@ int shell_has_ended(const struct shell *s, int patience_ms)
 
 void shell_say_end(const struct shell *s, char *why, size_t room)
 {
-	siginfo_t end = { 0 };
+	siginfo_t end = {};
 	const char *fault;
 	int sig = 0;
 
@@ -118,7 +118,7 @@ void shell_say_end(const struct shell *s, char *why, size_t room)
 		sig = end.si_status - 128;
 	if (sig)
 		snprintf(why, room, "killed by signal %d (%s)", sig, strsignal(sig));
-	else if (end.si_status && (fault = script_fault_of_command(s->command, NULL)))
+	else if (end.si_status && (fault = script_fault_of_command(s->command, nullptr)))
 		snprintf(why, room, "ended with status %d: %s", end.si_status, fault);
 	else
 		snprintf(why, room, "ended with status %d", end.si_status);
@@ -130,7 +130,7 @@ void shell_say_end(const struct shell *s, char *why, size_t room)
 static void find_own_tools(void *unused)
 {
 	const char *path = getenv("PATH");
-	struct buf b = { 0 };
+	struct buf b = {};
 	char own[PATH_MAX];
 	ssize_t len = readlink("/proc/self/exe", own, sizeof(own) - 1);
 
@@ -145,7 +145,7 @@ static void find_own_tools(void *unused)
 int shell_runs(const char *directory, const char *const *argv, struct buf *printed)
 {
 	const struct spawn s = { .argv = (char *const *)(uintptr_t)argv, .directory = directory, .out = SPAWN_PIPE,
-				 .err = directory ? STDOUT_FILENO : 0, .function = directory ? find_own_tools : NULL };
+				 .err = directory ? STDOUT_FILENO : 0, .function = directory ? find_own_tools : nullptr };
 	struct spawned child;
 	int why = spawn_start(&s, &child);
 	ssize_t got;
@@ -162,5 +162,5 @@ int shell_runs(const char *directory, const char *const *argv, struct buf *print
 
 bool shell_reads(const char *directory, const char *command, const char *argument, struct buf *printed)
 {
-	return !shell_runs(directory, (const char *[]){ "/bin/sh", "-c", command, argument, NULL }, printed);
+	return !shell_runs(directory, (const char *[]){ "/bin/sh", "-c", command, argument, nullptr }, printed);
 }

@@ -22,7 +22,7 @@ struct shell {
 };
 
 /* Returns 0 or an errno value. The command is killed when the calling thread exits. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int shell_start(struct shell *, const char *command);
 
 /* Closes the command's stdin. */
@@ -39,7 +39,7 @@ void shell_say_end(const struct shell *, char *why, size_t room);
 
 /*
  * Runs the command with `argument` as $0, and appends its stdout to `printed`. Returns false if it fails. Unless
- * `directory` is NULL, it runs there, stderr is captured too, and this program's directory is first in PATH.
+ * `directory` is nullptr, it runs there, stderr is captured too, and this program's directory is first in PATH.
  */
 bool shell_reads(const char *directory, const char *command, const char *argument, struct buf *printed);
 /* The same for a program, without a shell. Returns the status of waitpid. */

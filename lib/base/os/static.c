@@ -10,7 +10,7 @@
 
 #include <nss.h>
 
-__attribute__((constructor)) static void use_built_in_name_services(void)
+[[gnu::constructor]] static void use_built_in_name_services(void)
 {
 	__nss_configure_lookup("hosts", "files dns");
 	__nss_configure_lookup("services", "files");

@@ -30,7 +30,7 @@ static inline size_t fault_minority_of(size_t nodes)
 	return nodes < 3 ? 1 : (nodes - 1) / 2;
 }
 
-/* Returns the names of a checked order, with "*" and "?" resolved.  The caller frees them.  NULL: no memory. */
+/* Returns the names of a checked order, with "*" and "?" resolved.  The caller frees them.  nullptr: no memory. */
 char *fault_names_drawn(struct fault_net *, const struct fault_order *, struct fault_stream);
 
 /* Returns the kinds of fault that the nemesis uses in this run. */
@@ -43,7 +43,7 @@ unsigned fault_nemesis_aimable(const struct fault_net *, uint64_t at_ns);
 void fault_nemesis_skip(struct fault_net *, uint64_t at_ns);
 /*
  * Returns a fault of one of these aimable kinds for a call of this node, without a trigger.  It ends before the next timed
- * fault starts.  Its `nodes` are NULL if memory runs out.
+ * fault starts.  Its `nodes` are nullptr if memory runs out.
  */
 struct fault_order fault_nemesis_aim(struct fault_net *, uint64_t at_ns, unsigned kinds, size_t node, struct fault_stream);
 

@@ -19,7 +19,7 @@ bool fault_lookup_init(struct fault_lookup *l, struct memory *m, size_t planned)
 	return MEMORY_NEW(m, l->by_id, l->buckets) && MEMORY_NEW(m, l->by_link, l->buckets);
 }
 
-/* Returns the pointer to the force with this id, or the NULL at the end of its bucket. */
+/* Returns the pointer to the force with this id, or the nullptr at the end of its bucket. */
 static struct fault_force **place_by_id(const struct fault_lookup *l, uint64_t id)
 {
 	struct fault_force **place = &l->by_id[splitmix_mix(id) & (l->buckets - 1)];
@@ -53,7 +53,7 @@ static bool is_same_stack(const struct fault_force *a, const struct fault_force 
 	       len == strlen(b->order.nodes) && !memcmp(a->order.nodes, b->order.nodes, len);
 }
 
-/* Returns the pointer to the top of the force's stack, or the NULL at the end of its bucket. */
+/* Returns the pointer to the top of the force's stack, or the nullptr at the end of its bucket. */
 static struct fault_force **place_by_link(const struct fault_lookup *l, const struct fault_force *f)
 {
 	struct fault_force **place = link_bucket(l, side_hash(&f->pattern.from), side_hash(&f->pattern.to));
@@ -112,10 +112,10 @@ static void note_settings(const struct fault_force *newest[static SETTING_BITS],
 	}
 }
 
-/* Returns the oldest of the forces that are newer than `age`, or NULL. */
+/* Returns the oldest of the forces that are newer than `age`, or nullptr. */
 static const struct fault_force *next_by_age(const struct fault_force *const forces[static SETTING_BITS], uint64_t age)
 {
-	const struct fault_force *next = NULL;
+	const struct fault_force *next = nullptr;
 
 	for (int bit = 0; bit < SETTING_BITS; bit++)
 		if (forces[bit] && forces[bit]->lookup.age > age && (!next || forces[bit]->lookup.age < next->lookup.age))
@@ -143,18 +143,18 @@ static bool find_newest(const struct fault_lookup *l, struct link_end from, stru
 void fault_net_settings(const struct fault_net *net, const char *from, size_t from_len, int from_index,
 			const char *to, size_t to_len, int to_index, struct fault_settings *s)
 {
-	const struct fault_force *newest[SETTING_BITS] = { NULL };
+	const struct fault_force *newest[SETTING_BITS] = { nullptr };
 
 	find_newest(&net->lookup, (struct link_end){ from, from_len, from_index >= 0 }, (struct link_end){ to, to_len, to_index >= 0 },
 		    newest);
-	*s = (struct fault_settings){ 0 };
+	*s = (struct fault_settings){};
 	for (const struct fault_force *f = next_by_age(newest, 0); f; f = next_by_age(newest, f->lookup.age))
 		fault_settings_add(s, &f->order.settings);
 }
 
 void fault_net_list_effective(const struct fault_net *net, const char *from, const char *to, struct fault_out *out)
 {
-	const struct fault_force *newest[SETTING_BITS] = { NULL };
+	const struct fault_force *newest[SETTING_BITS] = { nullptr };
 
 	if (!find_newest(&net->lookup, (struct link_end){ from, strlen(from), true }, (struct link_end){ to, strlen(to), true }, newest)) {
 		fault_net_list(net, 0, from, to, out);

@@ -26,12 +26,12 @@ struct fault_lookup {
 };
 
 /* Returns false if memory runs out. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool fault_lookup_init(struct fault_lookup *, struct memory *, size_t planned);
 /* The force's id, pattern and settings must not change until it is removed. */
 void fault_lookup_add(struct fault_lookup *, struct fault_force *);
 void fault_lookup_remove(struct fault_lookup *, struct fault_force *);
-/* Returns NULL if no force has the id. */
+/* Returns nullptr if no force has the id. */
 struct fault_force *fault_lookup_id(const struct fault_lookup *, uint64_t id);
 
 /* Like fault_net_list at time 0 for one link, but may omit the orders that newer ones override. */

@@ -14,7 +14,7 @@ static struct flow_chain *chain_of(const struct flow_labels *all, uint64_t subje
 
 static const struct flow_labelled *first_of(const struct flow_labels *all, uint64_t subject)
 {
-	return all->count ? chain_of(all, subject)->first : NULL;
+	return all->count ? chain_of(all, subject)->first : nullptr;
 }
 
 static void append(struct flow_labels *all, struct flow_labelled *item)
@@ -22,7 +22,7 @@ static void append(struct flow_labels *all, struct flow_labelled *item)
 	struct flow_chain *chain = chain_of(all, item->label.subject);
 
 	item->previous = chain->last;
-	item->next = NULL;
+	item->next = nullptr;
 	*(chain->last ? &chain->last->next : &chain->first) = item;
 	chain->last = item;
 }
@@ -65,12 +65,12 @@ void flow_labels_remove(struct flow_labels *all, struct flow_labelled *item)
 	if (--all->count)
 		return;
 	free(all->chain);
-	*all = (struct flow_labels){ 0 };
+	*all = (struct flow_labels){};
 }
 
 struct flow_labelled *flow_labels_last(const struct flow_labels *all, uint64_t subject)
 {
-	struct flow_labelled *item = all->count ? chain_of(all, subject)->last : NULL;
+	struct flow_labelled *item = all->count ? chain_of(all, subject)->last : nullptr;
 
 	while (item && item->label.subject != subject)
 		item = item->previous;

@@ -26,7 +26,7 @@ struct flow_labels {
 /* Adding or removing an item without a subject has no effect.  A removed item loses its subject. */
 void flow_labels_add(struct flow_labels *, struct flow_labelled *);
 void flow_labels_remove(struct flow_labels *, struct flow_labelled *);
-/* Returns the item of this subject that was added last, or NULL. */
+/* Returns the item of this subject that was added last, or nullptr. */
 struct flow_labelled *flow_labels_last(const struct flow_labels *, uint64_t subject);
 struct flow_transit flow_labels_find(const struct flow_labels *, uint64_t subject, uint64_t position);
 /* True if an item of this subject that was queued at or after `since_ns` ends at this position. */

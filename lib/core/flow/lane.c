@@ -7,10 +7,10 @@
 
 static struct flow_copy *last(const struct flow_list *list)
 {
-	return list->head ? list->tail : NULL;
+	return list->head ? list->tail : nullptr;
 }
 
-/* A NULL `previous` makes the message the first one. */
+/* A null `previous` makes the message the first one. */
 static void insert_after(struct flow_list *list, struct flow_copy *previous, struct flow_copy *m)
 {
 	m->previous = previous;
@@ -63,7 +63,7 @@ static void expire(struct flow_lane *lane, struct flow_copy *m)
 static void expire_last_of(struct flow_lane *lane, uint64_t subject)
 {
 	struct flow_labelled *item = flow_labels_last(&lane->labels, subject);
-	struct flow_copy *m = item ? (struct flow_copy *)((char *)item - offsetof(struct flow_copy, item)) : NULL;
+	struct flow_copy *m = item ? (struct flow_copy *)((char *)item - offsetof(struct flow_copy, item)) : nullptr;
 
 	if (can_expire(m))
 		expire(lane, m);
@@ -204,7 +204,7 @@ void flow_lane_rewind(struct flow_lane *lane)
 {
 	struct flow_list sent = lane->sent, waiting = lane->waiting;
 
-	lane->sent.head = lane->waiting.head = NULL;
+	lane->sent.head = lane->waiting.head = nullptr;
 	lane->unsent = 0;
 	requeue(lane, sent);
 	requeue(lane, waiting);

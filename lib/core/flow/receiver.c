@@ -16,7 +16,7 @@
 enum { NEARBY_IDS = 1 << 20 };
 
 struct partial {
-	char *text;                     /* NULL: the lane is between messages, or skips one */
+	char *text;                     /* nullptr: the lane is between messages, or skips one */
 	size_t len, total;
 };
 
@@ -102,7 +102,7 @@ static char *take_partial(struct flow_receiver *r, struct partial *p)
 	char *text = p->text;
 
 	release(r, (struct flow_usage){ .bytes = p->total });
-	*p = (struct partial){ 0 };
+	*p = (struct partial){};
 	return text;
 }
 
@@ -154,7 +154,7 @@ static bool add_early(struct flow_receiver *r, const struct flow_fragment *f)
 		at++;
 	if ((at < r->early_count && r->early[at].fragment.seq == f->seq) || !reserve(r, early_usage(f)))
 		return false;
-	has_room = MEMORY_RESERVE(NULL, r->early, r->early_room, r->early_count + 1);
+	has_room = MEMORY_RESERVE(nullptr, r->early, r->early_room, r->early_count + 1);
 	copy = malloc(f->len + 1);
 	assert(has_room && copy);
 	if (f->len)
@@ -197,7 +197,7 @@ static bool start_message(struct flow_receiver *r, const struct flow_fragment *f
 	/* The sender has cancelled the message before. */
 	free(take_partial(r, p));
 	if (f->total > r->flow->message_bytes || !reserve(r, (struct flow_usage){ .bytes = f->total })) {
-		*out = (struct flow_delivery){ f->total > r->flow->message_bytes ? FLOW_TOO_LONG : FLOW_NO_ROOM, NULL, f->total };
+		*out = (struct flow_delivery){ f->total > r->flow->message_bytes ? FLOW_TOO_LONG : FLOW_NO_ROOM, nullptr, f->total };
 		return false;
 	}
 	*p = (struct partial){ .text = malloc(f->total + 1), .total = f->total };

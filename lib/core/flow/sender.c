@@ -254,7 +254,7 @@ static bool first_goes_whole(const struct flow_sender *s, const struct flow_lane
 
 static struct flow_lane *next_lane(struct flow_sender *s, uint64_t now_ns)
 {
-	struct flow_lane *best = NULL;
+	struct flow_lane *best = nullptr;
 
 	for (struct flow_lane *lane = s->lane; lane < s->lane + FLOW_LANES; lane++) {
 		if (!lane->waiting.head || lane->waiting.head->gate > s->gate || (best && best->served <= lane->served))
@@ -292,7 +292,7 @@ static bool next_message(struct flow_sender *s, uint64_t now_ns, struct flow_out
 	struct flow_lane *lane;
 
 	drop_expired(s, now_ns);
-	lane = window_is_open(s, now_ns) ? next_lane(s, now_ns) : NULL;
+	lane = window_is_open(s, now_ns) ? next_lane(s, now_ns) : nullptr;
 	if (!lane || !is_due(s, s->pace_ns, now_ns))
 		return false;
 	s->served = lane->served;
@@ -330,7 +330,7 @@ static bool next_unloaded_probe(struct flow_sender *s, uint64_t now_ns, struct f
 {
 	if (s->stream.in_flight || !flow_window_must_drain(&s->stream.window, now_ns))
 		return false;
-	output_fragment(s, (struct flow_fragment){ 0 }, now_ns, out);
+	output_fragment(s, (struct flow_fragment){}, now_ns, out);
 	return true;
 }
 
@@ -341,7 +341,7 @@ static bool next_probe(struct flow_sender *s, uint64_t now_ns, struct flow_outpu
 	if (s->support != SUPPORT_YES || !(silence || needs_probe(s)))
 		return false;
 	s->stream.probes += silence;
-	output_fragment(s, (struct flow_fragment){ 0 }, now_ns, out);
+	output_fragment(s, (struct flow_fragment){}, now_ns, out);
 	return true;
 }
 
@@ -381,7 +381,7 @@ bool flow_sender_next(struct flow_sender *s, uint64_t now_ns, struct flow_output
 	s->deadline_ns = UINT64_MAX;
 	if (s->returned) {
 		free(s->returned);
-		s->returned = NULL;
+		s->returned = nullptr;
 	}
 	if (!flow_stream_span(&s->stream) && !has_waiting(s) && !needs_probe(s)) {
 		if (s->support == SUPPORT_UNKNOWN)

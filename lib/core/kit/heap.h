@@ -22,7 +22,7 @@ struct heap_order {
 	void (*moved)(const void *item, size_t place);  /* optional: receives each item's new place */
 };
 
-__attribute__((always_inline))
+[[gnu::always_inline]]
 static inline void heap_store(const struct heap_order *o, char *items, size_t place, const void *item)
 {
 	memcpy(items + place * o->size, item, o->size);
@@ -31,7 +31,7 @@ static inline void heap_store(const struct heap_order *o, char *items, size_t pl
 }
 
 /* Replaces the item at `place` in a heap of `count` items, and restores the order. */
-__attribute__((always_inline))
+[[gnu::always_inline]]
 static inline void heap_put(const struct heap_order *o, const void *context, void *array, size_t count, size_t place,
 			    const void *new_item)
 {
@@ -53,7 +53,7 @@ static inline void heap_put(const struct heap_order *o, const void *context, voi
 }
 
 /* Removes the item at `place` from a heap of `count` items. */
-__attribute__((always_inline))
+[[gnu::always_inline]]
 static inline void heap_remove(const struct heap_order *o, const void *context, void *array, size_t count, size_t place)
 {
 	if (place + 1 < count)

@@ -34,7 +34,7 @@ bool index_add(struct index *x, struct memory *m, uint64_t hash, uint32_t id)
 void index_release(struct index *x, struct memory *m)
 {
 	memory_free(m, x->slots);
-	*x = (struct index){ 0 };
+	*x = (struct index){};
 }
 
 uint32_t numbering_add(struct numbering *n, struct memory *m, uint64_t key)
@@ -53,5 +53,5 @@ void numbering_release(struct numbering *n, struct memory *m)
 {
 	index_release(&n->index, m);
 	memory_free(m, n->keys);
-	*n = (struct numbering){ 0 };
+	*n = (struct numbering){};
 }

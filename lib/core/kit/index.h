@@ -51,7 +51,7 @@ static inline bool index_next(struct index_probe *p, uint32_t *id)
 }
 
 /* Adds an id below INDEX_NONE.  Returns false, with the index unchanged, if memory runs out. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool index_add(struct index *, struct memory *, uint64_t hash, uint32_t id);
 void index_release(struct index *, struct memory *);
 
@@ -74,7 +74,7 @@ static inline uint32_t numbering_find(const struct numbering *n, uint64_t key)
 }
 
 /* Returns the number of the key, which is the old count if the key is new, or INDEX_NONE if memory runs out. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 uint32_t numbering_add(struct numbering *, struct memory *, uint64_t key);
 void numbering_release(struct numbering *, struct memory *);
 

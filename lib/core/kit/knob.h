@@ -17,7 +17,7 @@ static inline size_t knob_read(const char *variable, size_t usual)
 {
 	const char *text = getenv(variable);
 
-	return text ? strtoull(text, NULL, 10) : usual;
+	return text ? strtoull(text, nullptr, 10) : usual;
 }
 
 #define KNOB(name, usual) __extension__({ \

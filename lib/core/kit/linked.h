@@ -23,7 +23,7 @@ struct linked_queue {
 	struct linked_node **end;       /* the `next` of the last node, if there is one */
 };
 
-/* These work on a list and on a queue. `field` names the item's node. An item is NULL past the end. */
+/* These work on a list and on a queue. `field` names the item's node. An item is nullptr past the end. */
 #define LINKED_FIRST(list, type, field) ((type *)linked_item((list)->first, offsetof(type, field)))
 #define LINKED_NEXT(item, field) ((typeof(item))linked_item((item)->field.next, offsetof(typeof(*(item)), field)))
 
@@ -33,7 +33,7 @@ struct linked_queue {
 
 static inline void *linked_item(struct linked_node *node, size_t offset)
 {
-	return node ? (char *)node - offset : NULL;
+	return node ? (char *)node - offset : nullptr;
 }
 
 static inline void linked_list_prepend(struct linked_list *list, struct linked_node *node)

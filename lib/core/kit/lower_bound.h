@@ -7,7 +7,7 @@
 
 /*
  * Returns the first index i in [first, end) with items[i].field >= key, or `end` if there is none.
- * `items` may be NULL if the range is empty.  A field of another type than uint64_t does not compile.
+ * `items` may be nullptr if the range is empty.  A field of another type than uint64_t does not compile.
  */
 #define LOWER_BOUND(items, first, end, field, key) \
 	_Generic((items)->field, uint64_t: lower_bound_u64)( \

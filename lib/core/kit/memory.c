@@ -47,27 +47,27 @@ static void *attach(struct memory *m, struct memory_block *b, size_t bytes)
 
 void *memory_array(struct memory *m, size_t count, size_t size)
 {
-	struct memory_block *b = fits(m, 0, count, size) ? calloc(1, sizeof(*b) + count * size) : NULL;
+	struct memory_block *b = fits(m, 0, count, size) ? calloc(1, sizeof(*b) + count * size) : nullptr;
 
 	if (!b)
-		return NULL;
+		return nullptr;
 	b->next = m->blocks;
 	return attach(m, b, count * size);
 }
 
 void *memory_resize(struct memory *m, void *block, size_t count, size_t size)
 {
-	struct memory_block *b = block ? (struct memory_block *)block - 1 : NULL;
+	struct memory_block *b = block ? (struct memory_block *)block - 1 : nullptr;
 
-	b = fits(m, b ? b->bytes : 0, count, size) ? realloc(b, sizeof(*b) + count * size) : NULL;
+	b = fits(m, b ? b->bytes : 0, count, size) ? realloc(b, sizeof(*b) + count * size) : nullptr;
 	if (b && !block)
 		*b = (struct memory_block){ .next = m->blocks };
-	return b ? attach(m, b, count * size) : NULL;
+	return b ? attach(m, b, count * size) : nullptr;
 }
 
 void memory_free(struct memory *m, void *block)
 {
-	struct memory_block *b = block ? (struct memory_block *)block - 1 : NULL;
+	struct memory_block *b = block ? (struct memory_block *)block - 1 : nullptr;
 
 	if (!b)
 		return;
@@ -86,7 +86,7 @@ void memory_release(struct memory *m)
 		recount(m, b->bytes, 0);
 		free(b);
 	}
-	m->blocks = NULL;
+	m->blocks = nullptr;
 }
 
 bool memory_enlarge(struct memory *m, void *array_at, void *room_at, size_t room_bytes, size_t need, size_t size)
@@ -99,7 +99,7 @@ bool memory_enlarge(struct memory *m, void *array_at, void *room_at, size_t room
 	assert(narrow || room_bytes == sizeof(size_t));
 	room += room / 2 + 16;
 	room = room < need ? need : room > most ? most : room;
-	if (need > most || !fits(NULL, 0, room, size))
+	if (need > most || !fits(nullptr, 0, room, size))
 		return false;
 	memcpy(&array, array_at, sizeof(array));
 	array = m ? memory_resize(m, array, room, size) : realloc(array, room * size);

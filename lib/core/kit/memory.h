@@ -24,33 +24,33 @@ struct memory {
 	struct memory_block *blocks;
 };
 
-/* Returns a zeroed array, also for a count of 0.  Returns NULL if the limit or the system refuses. */
-__attribute__((warn_unused_result))
+/* Returns a zeroed array, also for a count of 0.  Returns nullptr if the limit or the system refuses. */
+[[nodiscard]]
 void *memory_array(struct memory *, size_t count, size_t size);
 
-/* As realloc, for a block of this memory or NULL.  Added bytes are not zeroed.  On failure the block stays valid. */
-__attribute__((warn_unused_result))
+/* As realloc, for a block of this memory or nullptr.  Added bytes are not zeroed.  On failure the block stays valid. */
+[[nodiscard]]
 void *memory_resize(struct memory *, void *block, size_t count, size_t size);
 
-/* Frees one block of this memory early.  Accepts NULL. */
+/* Frees one block of this memory early.  Accepts nullptr. */
 void memory_free(struct memory *, void *block);
 
 /* Frees all blocks.  The memory keeps its peak and its limit, and can be used again. */
 void memory_release(struct memory *);
 
 /* Points `array` to `count` zeroed elements; false on failure. */
-#define MEMORY_NEW(memory, array, count) (((array) = memory_array(memory, count, sizeof(*(array)))) != NULL)
+#define MEMORY_NEW(memory, array, count) (((array) = memory_array(memory, count, sizeof(*(array)))) != nullptr)
 
 /*
  * Makes room for `need` elements in `array`, whose capacity `room` is a uint32_t or a size_t.  New elements are not
- * zeroed.  On failure the result is false and nothing changes.  With a NULL memory the array is not counted, and its
+ * zeroed.  On failure the result is false and nothing changes.  With a null memory the array is not counted, and its
  * owner calls free.
  */
 #define MEMORY_RESERVE(memory, array, room, need) MEMORY_RESERVE_SIZE(memory, array, room, need, sizeof(*(array)))
 #define MEMORY_RESERVE_SIZE(memory, array, room, need, size) \
 	((size_t)(need) <= (room) || memory_enlarge(memory, &(array), &(room), sizeof(room), need, size))
 
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool memory_enlarge(struct memory *, void *array_at, void *room_at, size_t room_bytes, size_t need, size_t size);
 
 #endif

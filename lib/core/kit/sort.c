@@ -27,7 +27,7 @@ static void insertion_sort(const void *keys, size_t stride, uint32_t *items, uin
 static void sort_by_digit(const void *keys, size_t stride, const uint32_t *from, uint32_t *to, uint32_t count,
 			  int shift)
 {
-	uint32_t start[DIGITS + 1] = { 0 };
+	uint32_t start[DIGITS + 1] = {};
 
 	for (uint32_t i = 0; i < count; i++)
 		start[(key(keys, stride, from[i]) >> shift & (DIGITS - 1)) + 1]++;

@@ -62,11 +62,11 @@ enum lin_state lin_counter_go(struct lin_counter *, uint64_t *steps);
 
 
 /* For holders.c: begin builds the turns; deal assigns the first bit to one value and the second to all others. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool lin_counter_begin(struct lin_counter *);
 void lin_counter_deal(struct lin_counter *, uint32_t value);
 /* Empties the list and reserves `count` elements.  False: no memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool lin_list_room(struct lin_counter *, struct lin_list *, uint32_t count);
 /* Sorts by call and removes duplicates; needs room for twice the count. */
 void lin_list_order(const struct lin_counter *, struct lin_list *);

@@ -25,7 +25,7 @@ static bool find(const struct lin_counter *c, uint64_t by, struct stretch *s)
 {
 	uint32_t certain = c->certain_count;
 
-	*s = (struct stretch){ 0 };
+	*s = (struct stretch){};
 	for (uint32_t i = 0; i < c->tally.changes_count; i++)
 		s->givers += c->tally.changes[i].returned == LIN_NEVER && gives(&c->tally.changes[i], by);
 	for (uint32_t i = c->tally.changes_count; i-- > 0 && s->takers < s->givers + 2;) {

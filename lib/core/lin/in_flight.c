@@ -157,7 +157,7 @@ void lin_go_back(struct lin_search *s, uint32_t call, uint32_t ret)
 	uint32_t calls = s->frame.calls, returns = s->frame.returns;
 
 	while (calls > call || returns > ret) {
-		const struct lin_deed *d = returns > ret ? &p->deeds[p->returns[returns - 1]] : NULL;
+		const struct lin_deed *d = returns > ret ? &p->deeds[p->returns[returns - 1]] : nullptr;
 
 		if (d && (calls == call || d->returned > p->ops[p->calls[calls - 1]].called)) {
 			enter(s, p->returns[--returns], d->place);

@@ -19,7 +19,7 @@ static bool was_there(const struct lin_prefix *p, struct lin_op *op)
 static bool try(struct lin_prefix *p, uint64_t at)
 {
 	lin_free(p->lin);
-	p->lin = NULL;
+	p->lin = nullptr;
 	if (!p->ops &&
 	    (!MEMORY_NEW(p->memory, p->index, p->whole_count) || !MEMORY_NEW(p->memory, p->ops, p->whole_count)))
 		return false;

@@ -30,7 +30,7 @@ enum lin_state lin_prefix_run(struct lin_prefix *, uint64_t steps);
 /* --- lin.c: a checker that returns LIN_NO_MEMORY instead of searching, and whom it blames after LIN_NO --- */
 
 struct lin *lin_new_by_values(const struct lin_op *, uint32_t count, struct memory *parent);
-/* NULL: no particular operations are blamed. */
+/* nullptr: no particular operations are blamed. */
 const uint32_t *lin_blamed(struct lin *, uint32_t *count);
 
 #endif

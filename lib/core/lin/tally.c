@@ -164,7 +164,7 @@ static bool spend(struct lin_tally *y, struct at_hand *h, uint32_t entry)
 
 bool lin_tally_fits(struct lin_tally *y)
 {
-	struct at_hand h = { 0 };
+	struct at_hand h = {};
 
 	find_entries(y);
 	memset(y->doer, 0, (y->changes_count + (size_t)1) * sizeof(*y->doer));

@@ -16,7 +16,7 @@ static const char *op_wrong(const struct lin_op *op)
 		return "only a cas can fail its comparison";
 	if (op->kind == LIN_WRITE && op->outcome == LIN_NO_KEY)
 		return "a write cannot fail for a missing key";
-	return NULL;
+	return nullptr;
 }
 
 /* Merges the sorted calls and returns.  Returns an operation that repeats a position, or `count`.  `room` has 3 * count items. */
@@ -58,12 +58,12 @@ static const char *history_wrong(const struct lin_op *ops, uint32_t count, size_
 		}
 	}
 	if (count < 2)
-		return NULL;
+		return nullptr;
 	if (!MEMORY_NEW(&memory, room, 3 * (size_t)count))
 		return "there is too little memory to check the positions";
 	*bad = find_tie(ops, count, room);
 	memory_release(&memory);
-	return *bad < count ? "the operation shares a position with another one" : NULL;
+	return *bad < count ? "the operation shares a position with another one" : nullptr;
 }
 
 const char *lin_ops_wrong(const struct lin_op *ops, uint32_t count, uint32_t *bad)
@@ -76,6 +76,6 @@ struct lin *lin_new(const struct lin_op *ops, uint32_t count, const struct lin_o
 	uint32_t bad;
 
 	if (history_wrong(ops, count, options->memory_max, &bad))
-		return NULL;
+		return nullptr;
 	return lin_new_unchecked(ops, count, options);
 }

@@ -23,7 +23,7 @@ struct paxos {
 
 	struct paxos_registers registers;
 
-	const char *load_error;         /* why the first invalid record was refused, or NULL */
+	const char *load_error;         /* why the first invalid record was refused, or nullptr */
 	bool is_started;                /* the first step has run, so nothing more may be loaded */
 	paxos_slot loaded_chosen_upto;  /* takes effect in the first step */
 };

@@ -143,7 +143,7 @@ const char *paxos_quorums_conflict(const struct paxos *px)
 
 	if (!peer && s->self.requested_quorums && s->self.is_voter && !paxos_roles_options_are_in_force(s))
 		return s->self.name;
-	return peer ? peer->name : NULL;
+	return peer ? peer->name : nullptr;
 }
 
 bool paxos_conflict_is_size(const struct paxos *px)

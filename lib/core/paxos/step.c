@@ -288,7 +288,7 @@ static void campaign(struct paxos *px)
 	if (!paxos_may_campaign(s))
 		paxos_skip_election(s);
 	else if (paxos_is_sole_voter(s))
-		paxos_start_phase1(s, NULL);
+		paxos_start_phase1(s, nullptr);
 	else
 		paxos_pre_prepare_start(&px->pre_prepare);
 }

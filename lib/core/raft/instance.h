@@ -20,7 +20,7 @@ struct raft {
 	struct raft_peer_hints hints;
 	struct raft_readmission readmission;
 
-	const char *load_error;         /* why the first invalid record was refused, or NULL */
+	const char *load_error;         /* why the first invalid record was refused, or nullptr */
 	bool is_started;                /* the first step has run, so nothing more may be loaded */
 	raft_index loaded_commit_index; /* takes effect in the first step */
 };

@@ -40,7 +40,7 @@ const char *raft_options_wrong(const struct raft_options *options)
 		return "the window allows no message";
 	if (!config_fits(&options->initial))
 		return "there are more than 64 members";
-	return NULL;
+	return nullptr;
 }
 
 static void init_server(struct raft_server *s, const struct raft_options *options, uint64_t now_ns)
@@ -62,7 +62,7 @@ struct raft *raft_new(const struct raft_options *options, uint64_t now_ns)
 	struct raft *r;
 
 	if (raft_options_wrong(options))
-		return NULL;
+		return nullptr;
 	r = calloc(1, sizeof(*r));
 	assert(r);
 	init_server(&r->server, options, now_ns);

@@ -124,10 +124,10 @@ const char *raft_unheard(const struct raft *r, size_t at)
 	for (const struct raft_peer *p = s->peer; p < s->peer + s->peer_count; p++)
 		if (p->is_voter && !p->identity.has_vouched && at-- == 0)
 			return p->name;
-	return NULL;
+	return nullptr;
 }
 
 const struct raft_member *raft_met_at(const struct raft *r, size_t at)
 {
-	return at < r->server.self.known_count ? &r->server.self.known[at] : NULL;
+	return at < r->server.self.known_count ? &r->server.self.known[at] : nullptr;
 }

@@ -363,5 +363,5 @@ void raft_step(struct raft *r, const struct raft_in *in, struct raft_out *out)
 	out->messages = s->messages.message;
 	out->message_count = s->messages.count;
 	out->deadline_ns = next_deadline(r);
-	s->out = NULL;
+	s->out = nullptr;
 }

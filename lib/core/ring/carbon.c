@@ -22,7 +22,7 @@ struct text {
 	size_t len;
 };
 
-/* The port is not hashed.  instance.p is NULL if the name has no instance. */
+/* The port is not hashed.  instance.p is nullptr if the name has no instance. */
 struct destination {
 	struct text host, instance;
 };
@@ -208,7 +208,7 @@ static int carbon_build(struct ring *r)
 		r->nodes = r->by_host;
 		r->zones = r->owners_max = hosts;
 	}
-	return points_build(&r->points, r, carbon_points, (uint64_t)r->live * POINTS, NULL);
+	return points_build(&r->points, r, carbon_points, (uint64_t)r->live * POINTS, nullptr);
 }
 
 static void carbon_release(struct ring *r)

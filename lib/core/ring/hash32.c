@@ -116,7 +116,7 @@ uint32_t jenkins(const void *data, size_t len)
 	static const uint8_t mix[6] = { 4, 6, 8, 16, 19, 4 }, last[7] = { 14, 11, 25, 16, 4, 14, 24 };
 	uint32_t x[3] = { 0xdeadbeef + (uint32_t)len + 13, 0xdeadbeef + (uint32_t)len + 13, 0xdeadbeef + (uint32_t)len + 13 };
 	const uint8_t *p = data;
-	uint8_t rest[12] = { 0 };
+	uint8_t rest[12] = {};
 
 	if (!len)
 		return x[2];

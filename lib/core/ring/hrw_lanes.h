@@ -25,7 +25,7 @@ LANES_INLINE i32v hrw_mix(u32v seed_a, u32v seed_b, u32v hash_high, u32v hash_lo
 /* The draws of HRW_LANES nodes from position i on.  A draw of HRW_OUT becomes the next higher one. */
 LANES_INLINE i32v hrw_draw_nodes(const struct hrw *h, uint32_t i, uint64_t hash)
 {
-	const u32v zero = { 0 };
+	const u32v zero = {};
 	u32v a, b;
 	i32v x;
 
@@ -55,7 +55,7 @@ LANES_INLINE void hrw_keep_higher(i32v *best, i32v *best_at, i32v draw, i32v at)
 
 TARGET static struct hrw_draw hrw_best_of_one(const struct hrw *h, const struct hrw_class *c, uint64_t hash)
 {
-	const i32v zero = { 0 };
+	const i32v zero = {};
 	i32v best = zero + HRW_OUT, best_at = zero, lane = zero;
 	struct hrw_draw result = { HRW_OUT, RING_NONE };
 
@@ -75,7 +75,7 @@ TARGET static struct hrw_draw hrw_best_of_one(const struct hrw *h, const struct 
 /* Starts with the lowest valid draw at the first node, which equals raising each draw of HRW_OUT. */
 TARGET static void hrw_best_of_many(const struct hrw *h, const struct hrw_class *c, const uint64_t *hash, struct hrw_draw *result)
 {
-	const u32v zero = { 0 };
+	const u32v zero = {};
 	u32v high = zero, low = zero;
 	i32v best = (i32v)zero + (HRW_OUT + 1), at = (i32v)(zero + c->begin), best_at = at;
 

@@ -175,7 +175,7 @@ static void explain_downwards(const struct ring *r, uint64_t hash, struct ring_w
 #define KETAMA(NAME, SUMMARY, TRAITS, ZERO, HASH, EXPLAIN) {            \
 	.name = (NAME),                                                 \
 	.summary = (SUMMARY),                                           \
-	.takes = (TRAITS) & RING_UNWEIGHTED ? NULL : "weights whose sum fits 32 bits (spymemcached: 31)", \
+	.takes = (TRAITS) & RING_UNWEIGHTED ? nullptr : "weights whose sum fits 32 bits (spymemcached: 31)", \
 	.traits = RING_COMPAT | RING_LISTED | (TRAITS),                 \
 	.zero = (ZERO),                                                 \
 	.build = ketama_build,                                          \

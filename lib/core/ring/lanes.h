@@ -12,7 +12,7 @@
 
 /* The caller will read line[hash >> shift] for each hash. */
 struct lanes_prefetch {
-	const struct points_line *line; /* NULL: none */
+	const struct points_line *line; /* nullptr: none */
 	unsigned shift;
 };
 
@@ -47,7 +47,7 @@ struct lanes {
 
 extern const struct lanes lanes_avx2, lanes_avx512;
 
-/* Returns the widest instance that `cpu` (enum ring_cpu) allows, or NULL. */
+/* Returns the widest instance that `cpu` (enum ring_cpu) allows, or nullptr. */
 static inline const struct lanes *lanes_for(unsigned cpu)
 {
 #ifdef __x86_64__
@@ -57,7 +57,7 @@ static inline const struct lanes *lanes_for(unsigned cpu)
 		return &lanes_avx2;
 #endif
 	(void)cpu;
-	return NULL;
+	return nullptr;
 }
 
 /* siphash_batch, which also prefetches each hash's line.  The cache misses then overlap with the hashing. */

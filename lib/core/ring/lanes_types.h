@@ -11,10 +11,10 @@
 #include <stdint.h>
 
 #if defined LANES_AVX512
-#define TARGET __attribute__((target("avx512f,avx512dq,avx512vl,avx512bw")))
+#define TARGET [[gnu::target("avx512f,avx512dq,avx512vl,avx512bw")]]
 #elif defined LANES_AVX2
 #include <immintrin.h>
-#define TARGET __attribute__((target("avx2")))
+#define TARGET [[gnu::target("avx2")]]
 #else
 #define TARGET
 #endif
@@ -28,11 +28,11 @@
 #define LANES64(f) ((u64v){ f(0), f(1) })
 #endif
 
-#define LANES_INLINE TARGET static inline __attribute__((always_inline))
+#define LANES_INLINE TARGET [[gnu::always_inline]] static inline
 
-typedef uint64_t u64v __attribute__((vector_size(VECTOR_BYTES)));
-typedef uint32_t u32v __attribute__((vector_size(VECTOR_BYTES)));
-typedef int32_t i32v __attribute__((vector_size(VECTOR_BYTES)));
+typedef uint64_t u64v [[gnu::vector_size(VECTOR_BYTES)]];
+typedef uint32_t u32v [[gnu::vector_size(VECTOR_BYTES)]];
+typedef int32_t i32v [[gnu::vector_size(VECTOR_BYTES)]];
 
 /* AVX-512 rotates in one instruction.  AVX2 needs two shifts and an OR, or one shuffle if whole bytes move. */
 LANES_INLINE u64v rotl64v(u64v x, unsigned bits)

@@ -27,7 +27,7 @@ union md5_words {
 };
 
 /* Inlined into the loop over blocks, it would keep the 64 constants on the stack. */
-TARGET __attribute__((noinline)) static void md5_compress(u32v sum[2][4], const union md5_words *m)
+TARGET [[gnu::noinline]] static void md5_compress(u32v sum[2][4], const union md5_words *m)
 {
 	u32v x[4] = { sum[0][0], sum[0][1], sum[0][2], sum[0][3] }, y[4] = { sum[1][0], sum[1][1], sum[1][2], sum[1][3] };
 
@@ -44,7 +44,7 @@ TARGET __attribute__((noinline)) static void md5_compress(u32v sum[2][4], const 
 
 TARGET static void md5_hash_group(const struct ring_key *keys, const struct md5_group *g, size_t blocks, uint64_t *out)
 {
-	const u32v zero = { 0 };
+	const u32v zero = {};
 	uint32_t place[MD5_GROUP];
 	union md5_words m;
 	u32v sum[2][4];

@@ -37,7 +37,7 @@ static inline uint32_t md5_last_word(const uint8_t *p, size_t len)
  * A block of the padded message, its words `stride` apart in m, which is zero
  * before.  The message: its bytes, 0x80, zeros, and its length in bits.
  */
-static inline __attribute__((always_inline))
+[[gnu::always_inline]] static inline
 void md5_block_words(uint32_t *m, size_t stride, const uint8_t *p, size_t len, size_t block)
 {
 	size_t from = block * MD5_BLOCK, words = len < from ? 0 : (len - from) / 4;

@@ -25,7 +25,7 @@ struct ring_region {
  */
 struct ring_settings {
 	ring_key_hash *key_hash;        /* haproxy, twemproxy */
-	ring_key_part *part;            /* haproxy, nginx, twemproxy; NULL: the whole key */
+	ring_key_part *part;            /* haproxy, nginx, twemproxy; nullptr: the whole key */
 	char tag[2];                    /* for `part`: the delimiters of a hash tag */
 	struct ring_uri {               /* for `part`: limits on bytes and slashes; 0: none */
 		uint32_t len, depth;
@@ -36,14 +36,14 @@ struct ring_settings {
 	const uint8_t *named;           /* twemproxy: per node, whether it has an explicit name */
 	bool weighed;                   /* spymemcached: weights were given, even if all are 1 */
 	bool zeros_count;               /* ketama: a node of weight 0 counts as a server */
-	const struct ring_envoy *envoy; /* envoy-ring, envoy-maglev: see envoy.h; NULL: a host per node */
-	const uint32_t *seed;           /* haproxy: the seed of each node's points; NULL: its position */
-	const uint32_t *slot;           /* redis: the node of each slot; NULL: the slots of a new cluster */
-	const uint32_t *entry;          /* nginx-modula: the node of each entry, RING_NONE if down; NULL: by the weights */
+	const struct ring_envoy *envoy; /* envoy-ring, envoy-maglev: see envoy.h; nullptr: a host per node */
+	const uint32_t *seed;           /* haproxy: the seed of each node's points; nullptr: its position */
+	const uint32_t *slot;           /* redis: the node of each slot; nullptr: the slots of a new cluster */
+	const uint32_t *entry;          /* nginx-modula: the node of each entry, RING_NONE if down; nullptr: by the weights */
 	uint32_t entries;
-	const struct ring_token { int64_t token; uint32_t node; } *token;       /* cassandra; NULL: evenly spaced */
+	const struct ring_token { int64_t token; uint32_t node; } *token;       /* cassandra; nullptr: evenly spaced */
 	uint32_t tokens;
-	const struct ring_region *region;       /* cassandra; NULL: SimpleStrategy, or distinct zones if any */
+	const struct ring_region *region;       /* cassandra; nullptr: SimpleStrategy, or distinct zones if any */
 	const uint16_t *region_of;              /* the region of each zone */
 	uint32_t copies;                        /* total over regions, limited by their nodes; <= RING_REPLICAS_MAX */
 	bool lazy;                      /* ring: ring_new computes no points; see ring_prepare */
@@ -54,9 +54,9 @@ struct ring_settings {
  * Does nothing to another ring.  A lazy ring serves one thread, and only ring_owner, ring_pick and ring_explain for the hashes of
  * the last call.  ring_complete computes all points.  Both return RING_OK or RING_ENOMEM.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int ring_prepare(struct ring *, const uint64_t *hash, size_t n);
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int ring_complete(struct ring *);
 
 /* Returns the number of points that ring_complete would compute. */

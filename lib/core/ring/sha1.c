@@ -37,7 +37,7 @@ void sha1(const void *data, size_t len, uint32_t digest[SHA1_WORDS])
 	uint32_t h[SHA1_WORDS] = { 0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0 };
 	const uint8_t *p = data;
 	uint64_t bits = (uint64_t)len * 8;
-	uint8_t end[2 * BLOCK] = { 0 };
+	uint8_t end[2 * BLOCK] = {};
 	size_t ends;
 
 	for (; len >= BLOCK; len -= BLOCK, p += BLOCK)

@@ -58,7 +58,7 @@ LANES_INLINE void sip_compress(u64v a[4], u64v b[4], u64v word_a, u64v word_b)
 
 LANES_INLINE void sip_finalize(u64v a[4], u64v b[4], uint64_t *hash)
 {
-	const u64v zero = { 0 };
+	const u64v zero = {};
 	u64v result;
 
 	a[2] ^= 0xff;
@@ -74,7 +74,7 @@ LANES_INLINE void sip_finalize(u64v a[4], u64v b[4], uint64_t *hash)
 /* Hashes SIP_GROUP keys that have `words` whole words each. */
 TARGET static void sip_hash_group(const uint64_t start[4], const struct ring_key *key, size_t words, uint64_t *hash)
 {
-	const u64v zero = { 0 };
+	const u64v zero = {};
 	u64v a[4] = { zero + start[0], zero + start[1], zero + start[2], zero + start[3] }, b[4] = { a[0], a[1], a[2], a[3] };
 	u64v last_a = sip_last_words(key, words), last_b = sip_last_words(key + SIP_LANES, words);
 
@@ -87,7 +87,7 @@ TARGET static void sip_hash_group(const uint64_t start[4], const struct ring_key
 TARGET static size_t siphash_series_lanes(const struct sip_series *series, uint32_t first, size_t n, uint64_t *out)
 {
 	const struct sip_series s = *series;    /* a copy cannot alias `out` */
-	const u64v zero = { 0 };
+	const u64v zero = {};
 	size_t done = 0;
 
 #define NUMBER(i) (first + (uint64_t)(i))
@@ -137,7 +137,7 @@ TARGET static void sip_sort_into_groups(const uint8_t key[16], const struct ring
 					struct lanes_prefetch prefetch)
 {
 	struct sip_group group[SIP_WORDS_MAX + 1];
-	uint8_t filled[SIP_WORDS_MAX + 1] = { 0 };
+	uint8_t filled[SIP_WORDS_MAX + 1] = {};
 	uint64_t start[4];
 
 	sip_start(key, start);

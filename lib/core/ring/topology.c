@@ -32,7 +32,7 @@ static uint32_t placed(const struct ring *r, const uint32_t *owners, uint32_t n,
 
 uint32_t topology_pick(const struct ring *r, uint64_t hash, uint32_t *owners)
 {
-	struct ring_walk walk = { 0 };
+	struct ring_walk walk = {};
 	uint32_t n = 0, node;
 
 	while (n < r->set->copies && (node = r->algo->walk(r, hash, &walk)) != RING_NONE) {

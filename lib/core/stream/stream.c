@@ -43,17 +43,17 @@ const struct stream_message *stream_next(const struct stream *s, uint64_t positi
 {
 	size_t i = LOWER_BOUND(s->known, 0, s->known_count, position, position);
 
-	return i < s->known_count ? &s->known[i] : NULL;
+	return i < s->known_count ? &s->known[i] : nullptr;
 }
 
-/* Returns copies of the placed messages, sorted by a field and then by publication.  Returns NULL without memory. */
+/* Returns copies of the placed messages, sorted by a field and then by publication.  Returns nullptr without memory. */
 static struct stream_message *sort_placed(struct stream *s, const uint64_t *first_field)
 {
 	struct stream_message *sorted;
 	uint32_t *order;
 
 	if (!MEMORY_NEW(s->memory, sorted, s->messages) || !MEMORY_NEW(s->memory, order, 2 * (size_t)s->messages))
-		return NULL;
+		return nullptr;
 	s->known_count = 0;
 	for (uint32_t i = 0; i < s->messages; i++)
 		if (s->message[i].placed)
@@ -110,7 +110,7 @@ enum stream_result stream_check(struct stream *s, struct stream_evidence *e)
 	enum stream_result result;
 
 	assert(!s->known);
-	*e = (struct stream_evidence){ 0 };
+	*e = (struct stream_evidence){};
 	if (!s->messages)
 		return STREAM_VALID;
 	s->known = sort_placed(s, &s->message->position);

@@ -60,7 +60,7 @@ struct stream_evidence {
 };
 
 /* Adds a message at the end of `message`.  Returns false without memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool stream_publish(struct stream *, uint64_t value, uint64_t process, uint64_t operation);
 
 /* Records the position that the publication or a poll has shown.  Returns STREAM_VALID or STREAM_DUPLICATE. */
@@ -72,7 +72,7 @@ enum stream_result stream_move(struct stream *, const struct stream_move *);
 /* Checks the rules that need the whole history.  Call it once, at the end. */
 enum stream_result stream_check(struct stream *, struct stream_evidence *);
 
-/* After stream_check: returns the first message that a reader at this position has yet to get, or NULL at the end. */
+/* After stream_check: returns the first message that a reader at this position has yet to get, or nullptr at the end. */
 const struct stream_message *stream_next(const struct stream *, uint64_t position);
 
 /* Returns the name of an anomaly, as in "poll skip". */

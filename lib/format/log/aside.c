@@ -44,7 +44,7 @@ static int visit_files(struct folder *f, int (*file)(struct visit *, const char 
 {
 	struct visit v = { f, file, ctx, report, 0 };
 
-	return folder_list(f, visit_name, &v) ? folder_fail(f, "read", NULL, report) : v.rc;
+	return folder_list(f, visit_name, &v) ? folder_fail(f, "read", nullptr, report) : v.rc;
 }
 
 /* --- Markers --- */
@@ -99,7 +99,7 @@ static int write_marker(struct folder *f, const char *name, struct store_report 
 /* Opens the subdirectory without a lock.  Close it with close_subdirectory, also after a failure. */
 static bool open_subdirectory(const struct folder *f, const char *name, struct folder *sub)
 {
-	struct buf path = { 0 };
+	struct buf path = {};
 
 	buf_printf(&path, "%s/%s%c", f->path, name, '\0');
 	*sub = (struct folder){ .path = path.at, .fd = openat(f->fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) };
@@ -138,7 +138,7 @@ static void consider_subdirectory(void *ctx, const char *name)
 
 	if (strcmp(name, MOVED_NAME) != 0 && sscanf(name, MOVED_NAME ".%9u%c", &number, &rest) != 1)
 		return;
-	if (open_subdirectory(guess->folder, name, &sub) && visit_files(&sub, stop_at_file, NULL, &ignored)) {
+	if (open_subdirectory(guess->folder, name, &sub) && visit_files(&sub, stop_at_file, nullptr, &ignored)) {
 		guess->number = number > guess->number ? number : guess->number;
 		guess->candidates++;
 	}
@@ -251,7 +251,7 @@ static int make_subdirectory(struct folder *f, char name[static FOLDER_NAME_BYTE
 			return folder_fail(f, "make", name, report);
 		snprintf(name, FOLDER_NAME_BYTES_MAX, MOVED_NAME ".%u", number);
 	}
-	return folder_flush_names(f) ? folder_fail(f, "flush", NULL, report) : 0;
+	return folder_flush_names(f) ? folder_fail(f, "flush", nullptr, report) : 0;
 }
 
 /* Step 1.  A node that is restarted on a full disk must not leave another subdirectory each time. */
@@ -285,7 +285,7 @@ int aside_move(struct folder *f, aside_deleted_fn *deleted, struct store_report 
 		return STORE_ESYSTEM;
 	rc = open_subdirectory(f, name, &sub) ? visit_files(f, move_file, &sub, report) : folder_fail(f, "open", name, report);
 	if (!rc && (folder_flush_names(&sub) || folder_flush_names(f)))
-		rc = folder_fail(f, "flush", NULL, report);
+		rc = folder_fail(f, "flush", nullptr, report);
 	close_subdirectory(&sub);
 	if (!rc && (folder_rename(f, MOVING_MARKER, ASIDE_MARKER) || folder_flush_names(f)))
 		rc = folder_fail(f, "rename", MOVING_MARKER, report);
@@ -330,7 +330,7 @@ int aside_finish(struct folder *f, uint64_t now_s, struct store_report *report)
 		rc = folder_fail(f, "remove", ASIDE_MARKER, report);
 	close_subdirectory(&sub);
 	if (!rc && folder_flush_names(f))
-		rc = folder_fail(f, "flush", NULL, report);
+		rc = folder_fail(f, "flush", nullptr, report);
 	return rc;
 }
 
@@ -369,9 +369,9 @@ void aside_find(struct folder *f, struct aside_files *found)
 
 	if (!read_marker(f->fd, ASIDE_MARKER, search.current))
 		*search.current = '\0';
-	*found = (struct aside_files){ 0 };
+	*found = (struct aside_files){};
 	if (folder_list(f, examine_subdirectory, &search))
-		*found = (struct aside_files){ 0 };
+		*found = (struct aside_files){};
 }
 
 static int delete_file(struct visit *v, const char *name)
@@ -382,7 +382,7 @@ static int delete_file(struct visit *v, const char *name)
 int aside_delete(struct folder *f, const char *name, struct store_report *report)
 {
 	struct folder sub;
-	int rc = open_subdirectory(f, name, &sub) ? visit_files(&sub, delete_file, NULL, report) : folder_fail(f, "open", name, report);
+	int rc = open_subdirectory(f, name, &sub) ? visit_files(&sub, delete_file, nullptr, report) : folder_fail(f, "open", name, report);
 
 	if (!rc && folder_remove(&sub, STAMP_NAME) && errno != ENOENT)
 		rc = folder_fail(&sub, "remove", STAMP_NAME, report);

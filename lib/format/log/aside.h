@@ -44,7 +44,7 @@ struct aside_place aside_locate(const char *path);
 typedef void aside_deleted_fn(const char *directory, const char *name);
 
 /* Steps 1 to 3, or the rest of them. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int aside_move(struct folder *, aside_deleted_fn *, struct store_report *);
 
 /* The files of all rejoins.  The calls from here on may run in any thread. */
@@ -57,11 +57,11 @@ struct aside_files {
 #define ASIDE_UNFINISHED INT64_MAX
 
 /* Step 4. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int aside_finish(struct folder *, uint64_t now_s, struct store_report *);
 void aside_find(struct folder *, struct aside_files *);
 /* Deletes the node's files in a subdirectory that aside_find has reported.  The marker stays. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int aside_delete(struct folder *, const char *name, struct store_report *);
 
 #endif

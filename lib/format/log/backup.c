@@ -34,7 +34,7 @@ void backup_feed(struct backup_reader *b, const char *bytes, size_t len)
 	line_feed(&b->lines.reader, bytes, len);
 }
 
-/* Returns NULL, or why the record is not a valid header. */
+/* Returns nullptr, or why the record is not a valid header. */
 static const char *read_head(struct backup_head *head, struct wire_text json)
 {
 	struct wire_value field[5];
@@ -48,7 +48,7 @@ static const char *read_head(struct backup_head *head, struct wire_text json)
 	if (!wire_string(&field[1], head->protocol, sizeof(head->protocol) - 1) || (!head->program && !wire_is(&field[2], "keys")) ||
 	    !wire_u64(&field[3], &head->number) || !head->number || !wire_u64(&field[4], &head->index) || !head->index)
 		return "the backup header is invalid";
-	return NULL;
+	return nullptr;
 }
 
 bool backup_next(struct backup_reader *b, struct wire_text *json)
@@ -56,7 +56,7 @@ bool backup_next(struct backup_reader *b, struct wire_text *json)
 	struct json_scan scan;
 
 	while ((json->p = snapshot_lines_next(&b->lines, &json->len))) {
-		if (json_scan(&scan, json->p, json->len, NULL, 0, NULL)) {
+		if (json_scan(&scan, json->p, json->len, nullptr, 0, nullptr)) {
 			b->lines.why = scan.error;
 			return false;
 		}
@@ -77,7 +77,7 @@ void backup_reject(struct backup_reader *b, const char *why)
 
 const struct backup_head *backup_head(const struct backup_reader *b)
 {
-	return b->begun ? &b->head : NULL;
+	return b->begun ? &b->head : nullptr;
 }
 
 const char *backup_wrong(struct backup_reader *b, bool ended)
@@ -91,7 +91,7 @@ const char *backup_wrong(struct backup_reader *b, bool ended)
 	else if (!why && ended && !l->ended)
 		why = "the file is truncated here: its last record is missing";
 	if (!why)
-		return NULL;
+		return nullptr;
 	snprintf(b->wrong, sizeof(b->wrong), "line %" PRIu64 ", byte %" PRIu64 ": %s", l->lines + 1 + l->ended, l->byte, why);
 	return b->wrong;
 }

@@ -42,9 +42,9 @@ void backup_feed(struct backup_reader *, const char *, size_t);
 bool backup_next(struct backup_reader *, struct wire_text *json);
 /* Marks the record that backup_next has just returned as wrong.  `why` is a constant.  Read no further record. */
 void backup_reject(struct backup_reader *, const char *why);
-/* NULL until the header was read. */
+/* nullptr until the header was read. */
 const struct backup_head *backup_head(const struct backup_reader *);
-/* Returns NULL, or an error such as `line 17, byte 2043: the checksum does not match`. `ended`: the file has ended. */
+/* Returns nullptr, or an error such as `line 17, byte 2043: the checksum does not match`. `ended`: the file has ended. */
 const char *backup_wrong(struct backup_reader *, bool ended);
 /* Feeds the bytes, skips their records, and returns what backup_wrong does. */
 const char *backup_check(struct backup_reader *, const char *bytes, size_t len, bool ended);

@@ -24,8 +24,8 @@ enum {
 
 void deletion_init(struct deletions *d)
 {
-	pthread_mutex_init(&d->queue_lock, NULL);
-	pthread_mutex_init(&d->step_lock, NULL);
+	pthread_mutex_init(&d->queue_lock, nullptr);
+	pthread_mutex_init(&d->step_lock, nullptr);
 }
 
 void deletion_release(struct store *s)

@@ -30,7 +30,7 @@ static struct store_pos parse_needed(struct wire_walk *w)
 	if (WIRE_TAKE(w, ",\"needed\":[") && wire_take_u64(w, &segment) && WIRE_TAKE(w, ",") && wire_take_u64(w, &offset) &&
 	    WIRE_TAKE(w, "]") && segment < UINT32_MAX && offset < UINT32_MAX)
 		return (struct store_pos){ (uint32_t)segment, (uint32_t)offset };
-	return (struct store_pos){ 0 };
+	return (struct store_pos){};
 }
 
 static struct snapshot_sum parse_sum(struct wire_walk *w)
@@ -38,7 +38,7 @@ static struct snapshot_sum parse_sum(struct wire_walk *w)
 	struct snapshot_sum sum;
 
 	if (!WIRE_TAKE(w, ",\"sum\":[") || !wire_take_u64(w, &sum.index) || !WIRE_TAKE(w, ",") || !wire_take_u64(w, &sum.value))
-		return (struct snapshot_sum){ 0 };
+		return (struct snapshot_sum){};
 	if (!WIRE_TAKE(w, ",") || !wire_take_u64(w, &sum.other))
 		sum.other = sum.value;
 	return sum;
@@ -64,7 +64,7 @@ int manifest_read(struct store *s, struct store_report *report)
 	char line[MANIFEST_BYTES];
 	int fd = folder_open(&s->folder, manifest_name, O_RDONLY | O_NONBLOCK), rc = 0;
 	ssize_t n = fd < 0 ? -1 : pread(fd, line, sizeof(line), 0);
-	const char *end = n > 0 ? memchr(line, '\n', (size_t)n) : NULL;
+	const char *end = n > 0 ? memchr(line, '\n', (size_t)n) : nullptr;
 	struct manifest m;
 
 	s->manifest_is_unreadable = n < 0 && errno != ENOENT && folder_blames_file(errno);
@@ -89,7 +89,7 @@ static void put_sum(struct buf *json, const struct snapshot_sum *sum)
 static void format_manifest(const struct store *s, char line[static MANIFEST_BYTES])
 {
 	const struct manifest *m = &s->manifest;
-	struct buf json = { 0 };
+	struct buf json = {};
 
 	buf_printf(&json, "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 ",\"snapshot\":%" PRIu64 ",\"owner\":%" PRIu32,
 		   m->first, m->last, m->snapshot, store_crc32c(s->id_json, strlen(s->id_json)));
@@ -178,9 +178,9 @@ int store_check_complete(const struct store *s, struct store_report *report)
 {
 	/* Segments are dropped only after a snapshot. The second rule needs no manifest. */
 	if (s->snapshot_newest < s->manifest.snapshot)
-		folder_say(&s->folder, NULL, report, ": snapshot %" PRIu64 " is missing", s->manifest.snapshot);
+		folder_say(&s->folder, nullptr, report, ": snapshot %" PRIu64 " is missing", s->manifest.snapshot);
 	else if (!s->snapshot_newest && s->segment[0].number > 1)
-		folder_say(&s->folder, NULL, report, ": the oldest segment or the snapshot that replaced it is missing");
+		folder_say(&s->folder, nullptr, report, ": the oldest segment or the snapshot that replaced it is missing");
 	else
 		return 0;
 	return STORE_ECORRUPT;

@@ -88,7 +88,7 @@ static void read_manifest(struct remains *r)
 	char line[MANIFEST_BYTES];
 	int fd = open_file(r, STORE_MANIFEST_NAME);
 	ssize_t len = fd < 0 ? -1 : pread(fd, line, sizeof(line), 0);
-	const char *end = len > 0 ? memchr(line, '\n', (size_t)len) : NULL;
+	const char *end = len > 0 ? memchr(line, '\n', (size_t)len) : nullptr;
 	struct wire_value field[FIELDS];
 	struct wire_text json = { line + RECORD_HEAD_BYTES, 0 };
 	uint64_t owner, number[NUMBERS_MAX];
@@ -121,14 +121,14 @@ static void add_file(void *ctx, const char *name)
 	struct remains_facts *facts = &r->facts;
 	uint64_t index = store_snapshot_index(name, ".snapshot"), number;
 	char segment_name[FOLDER_NAME_BYTES_MAX];
-	struct stat st = { 0 };
+	struct stat st = {};
 
 	if (index) {
 		MUST_RESERVE(facts->snapshot, r->snapshot_room, facts->snapshots + 1);
 		facts->snapshot[facts->snapshots++] = index;
 		facts->newest_snapshot = later(facts->newest_snapshot, index);
 	}
-	if (!digits_read(name, NULL, &number) || !number || number >= UINT32_MAX)
+	if (!digits_read(name, nullptr, &number) || !number || number >= UINT32_MAX)
 		return;
 	store_segment_name(segment_name, (uint32_t)number);
 	if (strcmp(name, segment_name) != 0 || (!fstatat(r->folder.fd, name, &st, 0) && !S_ISREG(st.st_mode)))
@@ -148,13 +148,13 @@ static int by_number(const void *a, const void *b)
 static int list_files(struct remains *r, struct store_report *report)
 {
 	if (r->folder.fd < 0)
-		return folder_fail(&r->folder, "open", NULL, report);
+		return folder_fail(&r->folder, "open", nullptr, report);
 	if (is_in_use(r)) {
-		folder_say(&r->folder, NULL, report, " is in use by a running node");
+		folder_say(&r->folder, nullptr, report, " is in use by a running node");
 		return STORE_ELOCKED;
 	}
 	if (folder_list(&r->folder, add_file, r))
-		return folder_fail(&r->folder, "read", NULL, report);
+		return folder_fail(&r->folder, "read", nullptr, report);
 	if (r->facts.snapshot)
 		qsort(r->facts.snapshot, r->facts.snapshots, sizeof(*r->facts.snapshot), by_number);
 	if (r->segment)
@@ -167,7 +167,7 @@ int remains_open(struct remains **out, const char *path, struct store_report *re
 {
 	struct remains *r = must_calloc(1, sizeof(*r));
 	/* folder_init would create the directory and its lock file. */
-	int rc = folder_init(&r->folder, NULL, report);
+	int rc = folder_init(&r->folder, nullptr, report);
 
 	r->window.fd = -1;
 	r->folder.path = must_strdup(path);
@@ -214,7 +214,7 @@ int remains_check_owner(const struct remains *r, const char *kind, const char *i
 	free(kind_json);
 	if (!is_foreign)
 		return 0;
-	folder_say(&r->folder, NULL, report, " has files of another node, or of another kind of node");
+	folder_say(&r->folder, nullptr, report, " has files of another node, or of another kind of node");
 	return STORE_EOTHER;
 }
 
@@ -287,7 +287,7 @@ struct wire_text remains_text_at(struct window *w, uint64_t offset)
 
 static int fail_changed(struct remains *r, struct store_report *report)
 {
-	folder_say(&r->folder, NULL, report, " changed while it was being read, or its disk is failing");
+	folder_say(&r->folder, nullptr, report, " changed while it was being read, or its disk is failing");
 	return STORE_ESYSTEM;
 }
 
@@ -356,7 +356,7 @@ int remains_visit(struct remains *r, const struct remains_visitor *visitor, stru
 		visit_hole(r, span->before, visitor);
 		for (r->next_offset = span->from; r->next_offset < span->to;) {
 			struct store_pos pos = { (uint32_t)span->segment, r->next_offset };
-			struct wire_text json = { 0 };
+			struct wire_text json = {};
 
 			if (read_record(r, &json, report))
 				return STORE_ESYSTEM;
@@ -389,7 +389,7 @@ static int check_sum(struct remains *r, const char *name, struct snapshot_sum fo
 
 int remains_read_snapshot(struct remains *r, uint64_t index, store_line_fn *line, void *ctx, struct store_report *report)
 {
-	struct snapshot_lines lines = { 0 };
+	struct snapshot_lines lines = {};
 	char name[FOLDER_NAME_BYTES_MAX];
 	uint64_t bytes = 0;
 	ssize_t got = 1;

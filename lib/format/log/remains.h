@@ -28,10 +28,10 @@ struct remains_hole {
 	uint64_t bytes;                 /* an upper bound on the lost records, or REMAINS_UNBOUNDED */
 	bool is_unneeded;               /* a snapshot of this directory has replaced the lost entries, and no live register is lost */
 	struct wire_text text;          /* the start of the first damaged line after its checksum, which proves nothing */
-	struct wire_text corrected;     /* the lost record's JSON if the hole is one short line with one wrong byte, or else NULL */
+	struct wire_text corrected;     /* the lost record's JSON if the hole is one short line with one wrong byte, or else nullptr */
 };
 
-/* The first intact segment header.  The texts are JSON, and NULL if they are unknown. */
+/* The first intact segment header.  The texts are JSON, and nullptr if they are unknown. */
 struct remains_header {
 	uint64_t version;
 	char *kind, *id, *cluster;
@@ -53,7 +53,7 @@ struct remains_facts {
 	bool is_denied;                 /* the user lacks the permission to read a segment or a snapshot, which may be intact */
 };
 
-/* `record` gets the records other than framing.  `advanced` gets the number of bytes read since its last call, and may be NULL. */
+/* `record` gets the records other than framing.  `advanced` gets the number of bytes read since its last call, and may be nullptr. */
 struct remains_visitor {
 	void (*record)(void *ctx, struct wire_text json, struct store_pos);
 	void (*hole)(void *ctx, const struct remains_hole *);
@@ -64,27 +64,27 @@ struct remains_visitor {
 struct remains;
 
 /* Keeps nodes out of the directory until remains_close.  STORE_ELOCKED: a node is running there. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int remains_open(struct remains **, const char *path, struct store_report *);
 void remains_close(struct remains *);
 const struct remains_facts *remains_facts(const struct remains *);
 
 /* After the survey: STORE_EOTHER if a header, or else the manifest, shows another kind of log or another node. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int remains_check_owner(const struct remains *, const char *kind, const char *id, struct store_report *);
 
 /* Finds the spans.  It reports no holes, and may report records that it then assigns to a hole.  Call it once. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int remains_survey(struct remains *, const struct remains_visitor *, struct store_report *);
 
 /* After the survey: reports the records and holes in order.  This call and the next two fail if a file has changed. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int remains_visit(struct remains *, const struct remains_visitor *, struct store_report *);
 /* Continues at a position that remains_visit has reported. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int remains_seek(struct remains *, struct store_pos, struct store_report *);
 /* Reads the next record, which is valid until the next call. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int remains_next(struct remains *, struct wire_text *json, struct store_report *);
 
 /* For two parts of one directory.  The snapshots of both are then checked against the manifest, whichever part has it. */
@@ -93,7 +93,7 @@ void remains_share_sum(struct remains *, struct remains *);
  * Passes each record of a snapshot, except the last, to `line`.
  * STORE_ECORRUPT: the file is damaged or cannot be opened, it does not match the manifest's checksum, or `line` returned that.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int remains_read_snapshot(struct remains *, uint64_t index, store_line_fn *line, void *ctx, struct store_report *);
 /* Passes the first record of each snapshot to `header`, if that record is intact.  Returns false if no snapshot has any intact record. */
 bool remains_read_headers(struct remains *, void (*header)(void *ctx, struct wire_text json), void *ctx);

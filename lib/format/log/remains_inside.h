@@ -43,7 +43,7 @@ static inline void remains_advance(const struct remains_visitor *visitor, uint64
 		visitor->advanced(visitor->ctx, bytes);
 }
 
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int remains_open_segment(struct remains *, uint32_t segment, struct store_report *);
 /* The text from this offset to the next newline or zero, or to the end of the file.  It is valid until the next call. */
 struct wire_text remains_text_at(struct window *, uint64_t offset);

@@ -63,7 +63,7 @@ static size_t record_length(struct wire_text text)
 		crc = record_crc_extend(crc, from, (size_t)(brace + 1 - from));
 		record_hex(digits, crc);
 		if (!memcmp(digits, text.p, sizeof(digits)) &&
-		    !json_scan(&scan, text.p + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES, NULL, 0, NULL))
+		    !json_scan(&scan, text.p + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES, nullptr, 0, nullptr))
 			return len;
 	}
 	return 0;
@@ -138,7 +138,7 @@ static bool may_be_splice(struct window *w, uint64_t from, uint64_t to)
 
 	if (roundup(from, SECTOR_BYTES) > to)
 		return false;
-	if (from + text.len + 1 == to && record_correct(text.p, text.len, NULL))
+	if (from + text.len + 1 == to && record_correct(text.p, text.len, nullptr))
 		return false;
 	while (from < to) {
 		text = remains_bytes_at(w, from);
@@ -226,9 +226,9 @@ static void add_gap(struct survey *s, struct store_pos pos)
 
 static char *copy_text(struct wire_text text)
 {
-	char *copy = text.p ? must_calloc(text.len + 1, 1) : NULL;
+	char *copy = text.p ? must_calloc(text.len + 1, 1) : nullptr;
 
-	return copy ? memcpy(copy, text.p, text.len) : NULL;
+	return copy ? memcpy(copy, text.p, text.len) : nullptr;
 }
 
 static void keep_header(struct remains_facts *facts, const struct own_header *h)
@@ -301,7 +301,7 @@ static void add_to_span(struct survey *s, struct store_pos pos, size_t len)
 		s->hole.is_unneeded = is_at_most(pos, r->needed) || is_at_most(pos, (struct store_pos){ (uint32_t)r->first, 0 });
 		MUST_RESERVE(r->span, r->span_room, r->spans + 1);
 		r->span[r->spans++] = (struct span){ .segment = pos.segment, .from = pos.offset, .before = s->hole };
-		s->hole = (struct remains_hole){ 0 };
+		s->hole = (struct remains_hole){};
 	}
 	s->end = (struct store_pos){ pos.segment, pos.offset + (uint32_t)len + 1 };
 	r->span[r->spans - 1].to = s->end.offset;

@@ -94,7 +94,7 @@ static enum result scrub_manifest(struct store *s, struct scrub *c)
 		result = DAMAGED;
 	}
 	pthread_mutex_unlock(&s->manifest_lock);
-	if (result == DAMAGED && (manifest_raise(s, (struct manifest){ 0 }, &c->report) || file_flush_names(s, &c->report)))
+	if (result == DAMAGED && (manifest_raise(s, (struct manifest){}, &c->report) || file_flush_names(s, &c->report)))
 		return FAILED;
 	return result;
 }
@@ -119,7 +119,7 @@ static enum result scrub_snapshot(struct store *s, struct scrub *c)
 	return sum_check(s, c->snapshot, c->lines.sum, c->publications, &c->report) ? DAMAGED : INTACT;
 }
 
-/* Returns NULL, or what is wrong with the segment's next line. */
+/* Returns nullptr, or what is wrong with the segment's next line. */
 static const char *check_record(const struct store *s, struct scrub *c, const char *line, size_t len)
 {
 	const char *json = line + RECORD_HEAD_BYTES;
@@ -143,7 +143,7 @@ static const char *check_record(const struct store *s, struct scrub *c, const ch
 	c->has_chain = true;
 	c->chain = record_crc_extend(stated, line, RECORD_CRC_BYTES);
 	c->lines.ended = own_is_next(json, len);
-	return NULL;
+	return nullptr;
 }
 
 static bool is_at_end(const struct scrub *c)
@@ -155,7 +155,7 @@ static enum result scrub_segment(struct store *s, struct scrub *c)
 {
 	ssize_t got = read_uncached(s, c, SLICE_BYTES);
 	enum line_status status;
-	const char *why = NULL;
+	const char *why = nullptr;
 	char *line;
 	size_t len;
 
@@ -279,7 +279,7 @@ static void open_file(struct scrub *c)
 	c->has_file = true;
 	c->read = 0;
 	line_release(&c->lines.reader);
-	c->lines = (struct snapshot_lines){ 0 };
+	c->lines = (struct snapshot_lines){};
 	line_init(&c->lines.reader, STORE_LINE_BYTES_MAX);
 	if (c->stage == MANIFEST)
 		snprintf(c->name, sizeof(c->name), "%s", STORE_MANIFEST_NAME);
@@ -296,7 +296,7 @@ void store_scrub_stop(struct store *s)
 	line_release(&s->scrub->lines.reader);
 	free(s->scrub->block);
 	free(s->scrub);
-	s->scrub = NULL;
+	s->scrub = nullptr;
 }
 
 bool store_scrub_begin(struct store *s)

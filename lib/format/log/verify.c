@@ -115,8 +115,8 @@ int store_verify_directory(struct store *s, struct store_report *report)
 	if (s->folder.fd < 0)
 		return 0;
 	if (access(s->folder.path, F_OK) && is_missing())
-		return folder_fail(&s->folder, "find", NULL, report);
-	return names_file(AT_FDCWD, s->folder.path, s->folder.fd, 0) ? 0 : changed(s, NULL, report);
+		return folder_fail(&s->folder, "find", nullptr, report);
+	return names_file(AT_FDCWD, s->folder.path, s->folder.fd, 0) ? 0 : changed(s, nullptr, report);
 }
 
 bool store_verify_segments(struct store *s, struct store_damage *damage)
@@ -124,7 +124,7 @@ bool store_verify_segments(struct store *s, struct store_damage *damage)
 	char name[FOLDER_NAME_BYTES_MAX];
 	bool is_intact = true;
 
-	*damage = (struct store_damage){ 0 };
+	*damage = (struct store_damage){};
 	if (s->folder.fd < 0)
 		return true;
 	space_update_reserve(s);

@@ -31,7 +31,7 @@ static bool is_everyone(const char *group, struct nodes nodes)
 		else if (wire_text_is(name, "?") || is_node(nodes, name))
 			named++;
 		else if (name.len && *name.p == '?')
-			named += strtoul(name.p + 1, NULL, 10);
+			named += strtoul(name.p + 1, nullptr, 10);
 		else
 			return false;
 	}
@@ -45,7 +45,7 @@ static const char *partition_without_effect(const struct fault_order *o, struct 
 	if (o->shape == FAULT_RING && nodes.count <= 2)
 		return "this partition cuts no link: a one-way ring needs at least three nodes";
 	if (o->shape || strchr(o->nodes, '|') || !is_everyone(o->nodes, nodes))
-		return NULL;
+		return nullptr;
 	return "this partition cuts no link, because all nodes are in one group: give two groups, as in 'n1 n2,n3' "
 	       "or [[\"n1\"],[\"n2\",\"n3\"]]";
 }
@@ -58,7 +58,7 @@ const char *plan_without_effect(const struct fault_order *o, const char *const *
 		return partition_without_effect(o, nodes);
 	if (o->kind == FAULT_ORDER_ISOLATE && count == 1 && is_everyone(o->nodes, nodes))
 		return "this isolation cuts no link, because there is no other node";
-	return NULL;
+	return nullptr;
 }
 
 bool plan_mentions(const struct fault_order *o, const char *name)

@@ -27,7 +27,7 @@ bool trace_is_stall(const struct trace_event *e)
 
 	if (e->kind != TRACE_TRIGGER)
 		return false;
-	wire_fields((const char *const[]){ "type", NULL }, e->fault, &type);
+	wire_fields((const char *const[]){ "type", nullptr }, e->fault, &type);
 	return wire_is(&type, "stall");
 }
 

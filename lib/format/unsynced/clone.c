@@ -21,7 +21,7 @@
 
 struct clone {
 	const char *from, *to;
-	char *journal;                  /* the original's directory; or NULL */
+	char *journal;                  /* the original's directory; or nullptr */
 	dev_t dev;
 	struct memory memory;
 	struct numbering inodes;        /* of the originals */
@@ -65,7 +65,7 @@ static int copy_entry(struct clone *c, const struct walk_entry *e, const char *t
 	known = numbering_find(&c->inodes, st->st_ino);
 	/* The trees that are copied from outside can overlap. */
 	if (known < c->room)
-		return lstat(to, &(struct stat){ 0 }) ? journal_link(c->copied[known].path, to) : 0;
+		return lstat(to, &(struct stat){}) ? journal_link(c->copied[known].path, to) : 0;
 	if (e->visit == WALK_ENTER)
 		why = mkdir(to, S_IRWXU) ? errno : 0;
 	else
@@ -270,7 +270,7 @@ static int write_journal(const struct clone *c, const char *name, struct buf *by
 /* The records of other file systems are left out, because their flushes do not affect this one. */
 static void put_records(struct buf *out, const struct clone *c, const struct record *first, const struct record *end, bool prunes)
 {
-	struct pruned *all = NULL;
+	struct pruned *all = nullptr;
 	size_t count = 0, room = 0;
 
 	for (const struct record *r = first; r < end; r = record_next(r)) {
@@ -290,7 +290,7 @@ static void put_records(struct buf *out, const struct clone *c, const struct rec
 static int copy_journal(struct clone *c, const char *name)
 {
 	struct journal_head *original = journal_map(c->journal, 0), head;
-	struct buf out = { 0 };
+	struct buf out = {};
 	const struct record *first, *end;
 	int why;
 
@@ -314,7 +314,7 @@ static int copy_journal(struct clone *c, const char *name)
 
 int unsynced_clone(const char *from, const char *to, const char *journal)
 {
-	struct clone c = { from, to, .journal = journal ? path_of(from, journal) : NULL };
+	struct clone c = { from, to, .journal = journal ? path_of(from, journal) : nullptr };
 	int why = copy_tree(&c, from, to);
 
 	if (!why && journal)

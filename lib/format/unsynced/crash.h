@@ -27,7 +27,7 @@ struct file {
 	struct entry *first, *last;     /* its entries, linked by `next` */
 	bool shared;                    /* others write it too */
 	bool examined;                  /* by crash_prepare */
-	char *exposed_path;             /* its present path, if it has unflushed data; otherwise NULL */
+	char *exposed_path;             /* its present path, if it has unflushed data; otherwise nullptr */
 	struct stat present;            /* of such a file */
 	struct file *next_exposed;
 	bool failed;                    /* the writes whose flush has failed have been undone */
@@ -40,7 +40,7 @@ struct file {
 	size_t touches;
 
 	/* For the list of losses. */
-	char *old_path;                 /* before the undo; NULL: it had no name */
+	char *old_path;                 /* before the undo; nullptr: it had no name */
 	uint64_t old_size;
 	struct unsynced_range lost, regrown;    /* by lost writes, and by a lost truncation */
 	uint64_t name_lost_ns;          /* the time of its first lost change to a name, or 0 */
@@ -121,7 +121,7 @@ void ext4_prepare(struct crash *);
 /* Decides for all files, and sets commit_ns.  It can be repeated with other draws. */
 void ext4_decide(struct crash *, uint64_t now_ns);
 
-/* Lists the file's touches by its records after a time.  The path is its present one, or NULL. */
+/* Lists the file's touches by its records after a time.  The path is its present one, or nullptr. */
 void touch_list(struct crash *, struct file *, const char *path, uint64_t unit, uint64_t after_ns);
 /* Returns the index of the first touch of the unit after that of touch k. */
 size_t touch_next_unit(const struct file *, size_t k);

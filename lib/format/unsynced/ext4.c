@@ -39,7 +39,7 @@ struct replayed {
 struct extra {
 	size_t step;
 	uint64_t order;
-	struct replayed *file;          /* NULL: a commit */
+	struct replayed *file;          /* nullptr: a commit */
 	uint64_t from, to;
 };
 
@@ -129,7 +129,7 @@ static void expire_files(struct replay *x)
 		}
 		x->due_ns = earlier(x->due_ns, earlier(f->transfer_ns, f->writeback_ns));
 	}
-	note_changes(x, NULL);
+	note_changes(x, nullptr);
 }
 
 static void advance(struct replay *x, uint64_t to_ns)
@@ -318,7 +318,7 @@ static void choose_extras(struct replay *x)
 	size_t files = 0;
 
 	for (struct file *f = c->files; f; f = f->older, files++)
-		f->replayed = NULL;
+		f->replayed = nullptr;
 	CRASH_NEW(x->memory, x->extra, files * EXTRA_WRITEBACKS_MAX + 1);
 	if (mood != LOSE)
 		add_extra(x, (struct extra){ .step = mood == KEEP ? c->steps : choose_recent(c, c->steps + 1) });
@@ -349,12 +349,12 @@ static void fail_power(struct replay *x, struct file *file)
 		file->size = pages_surviving_size(&f->inode);
 	for (size_t k = 0, n = 0; k < file->touches; k = touch_next_unit(file, k))
 		file->touch[k].kept_ns = pages_surviving_version(&f->inode, &f->inode.page[n++], mood);
-	file->replayed = NULL;
+	file->replayed = nullptr;
 }
 
 void ext4_decide(struct crash *c, uint64_t now_ns)
 {
-	struct memory memory = { 0 };
+	struct memory memory = {};
 	struct replay x = { c, &memory, { .c = c }, .commit_ns = NEVER, .due_ns = NEVER };
 	const struct extra *extra;
 

@@ -31,7 +31,7 @@ static struct extents *find_file(dev_t dev, ino_t ino)
 {
 	struct extents *const *found = tfind(&(struct extents){ .dev = dev, .ino = ino }, &files, compare);
 
-	return found ? *found : NULL;
+	return found ? *found : nullptr;
 }
 
 static struct extents *add_file(const struct stat *st)

@@ -37,18 +37,18 @@ static struct record *first_record(void)
 	return (struct record *)(journal_head + 1);
 }
 
-/* Returns NULL after the last record. */
+/* Returns nullptr after the last record. */
 static struct record *next_record(struct record *r)
 {
 	char *next = r ? (char *)r + r->bytes : (char *)first_record();
 
-	return next < (char *)first_record() + journal_head->tail ? (struct record *)next : NULL;
+	return next < (char *)first_record() + journal_head->tail ? (struct record *)next : nullptr;
 }
 
 void failed_collect(void)
 {
 	flagged.count = 0;
-	for (struct record *r = NULL; (r = next_record(r));)
+	for (struct record *r = nullptr; (r = next_record(r));)
 		if (record_has_failed(r))
 			add(&flagged, r);
 }
@@ -91,7 +91,7 @@ static bool is_awaited_writeback(const struct record *r)
 /* Lists the writes that only this flush would have brought to the disk. */
 static void find_dirty(const struct flush *x, struct records *dirty)
 {
-	for (struct record *r = NULL; (r = next_record(r));) {
+	for (struct record *r = nullptr; (r = next_record(r));) {
 		if (r->kind != RECORD_ALL && !is_of(r, x->dev, x->ino))
 			continue;
 		if (r->kind == RECORD_ALL || r->kind == RECORD_FREED || r->kind == RECORD_CLOSED)
@@ -123,9 +123,9 @@ static bool shares_page_with_any(const struct record *r, const struct records *c
 /* A write that failed earlier is still not on the disk if all later changes to its pages have failed too. */
 static void mark_redirtied(const struct flush *x, uint32_t flags)
 {
-	struct records changes = { 0 }, intact = { 0 };
+	struct records changes = {}, intact = {};
 
-	for (struct record *r = NULL; (r = next_record(r));) {
+	for (struct record *r = nullptr; (r = next_record(r));) {
 		if (!is_of(r, x->dev, x->ino))
 			continue;
 		if (r->kind == RECORD_FREED)
@@ -151,7 +151,7 @@ static void mark_redirtied(const struct flush *x, uint32_t flags)
 void failed_mark(const struct flush *x, bool evicts)
 {
 	const uint32_t flags = evicts ? DATA_FAILED | DATA_EVICTS : DATA_FAILED;
-	struct records dirty = { 0 };
+	struct records dirty = {};
 
 	find_dirty(x, &dirty);
 	for (size_t i = 0; i < dirty.count; i++)
@@ -215,7 +215,7 @@ static void evict(const char *path, const struct stat *st, uint64_t replaced_fro
 	if (fd < 0)
 		return;
 	for (size_t i = flagged.count; i-- > 0;) {
-		struct unsynced_range r = { 0 };
+		struct unsynced_range r = {};
 
 		if (is_of(flagged.at[i], st->st_dev, st->st_ino))
 			failed_restore(flagged.at[i], fd, (uint64_t)st->st_size, &r);

@@ -169,7 +169,7 @@ static inline bool record_has_failed(const struct record *r)
 	return r->kind == RECORD_DATA && r->flags & DATA_FAILED;
 }
 
-/* Maps the journal, which is opened with `flags`.  Returns NULL with errno set on failure. */
+/* Maps the journal, which is opened with `flags`.  Returns nullptr with errno set on failure. */
 struct journal_head *journal_map(const char *directory, int flags);
 void journal_unmap(struct journal_head *);
 /* The size of that mapping: JOURNAL_BYTES_MAX, or less under a limit on the address space or on files. */

@@ -43,7 +43,7 @@ void journal_open(const char *directory, const uint64_t *now_ns)
 	journal_head = journal_map(directory, O_CREAT);
 	if (!journal_head)
 		die(EXIT_SYSTEM, "cannot make the journal '%s/" JOURNAL_NAME "': %s", directory, strerror(errno));
-	journal_head->timed = now_ns != NULL;
+	journal_head->timed = now_ns != nullptr;
 	clock_ns = now_ns;
 	inherited = journal_head->tail != 0;
 	failed_collect();
@@ -94,7 +94,7 @@ static struct seen *find_file(dev_t dev, ino_t ino)
 	for (size_t i = files; i-- > 0;)
 		if (seen[i].ino == ino && seen[i].dev == dev)
 			return &seen[i];
-	return NULL;
+	return nullptr;
 }
 
 bool journal_is_unflushed(dev_t dev, ino_t ino)
@@ -230,7 +230,7 @@ static bool fits_image(off_t size)
 void journal_write(const char *path, const struct stat *st, off_t at, size_t n)
 {
 	const int fd = open_to_save(path, st);
-	struct seen *f = fd < 0 ? NULL : note_file(fd, st);
+	struct seen *f = fd < 0 ? nullptr : note_file(fd, st);
 	const off_t end = at + (off_t)n;
 
 	if (!f)
@@ -261,7 +261,7 @@ static void cut_extents(const struct stat *st, unsigned how, off_t from, off_t t
 void journal_cut(const char *path, const struct stat *st, unsigned how, off_t from, off_t to)
 {
 	const int fd = open_to_save(path, st);
-	struct seen *f = fd < 0 ? NULL : note_file(fd, st);
+	struct seen *f = fd < 0 ? nullptr : note_file(fd, st);
 	off_t size = how & CUT_EXTENDS && to > st->st_size ? to : st->st_size;
 
 	if (!f)
@@ -352,7 +352,7 @@ void journal_put_freed(dev_t dev, ino_t ino, uint64_t saved)
 	failed_forget(dev, ino);
 	if (f) {
 		stop_images(f);
-		*f = (struct seen){ 0 };
+		*f = (struct seen){};
 	}
 }
 
@@ -437,7 +437,7 @@ static bool flush_ranges(struct seen *f, const struct flush *x)
 void journal_flush(const struct flush *given)
 {
 	struct flush x = *given;
-	struct seen *flushed = x.dev ? find_file(x.dev, x.ino) : NULL;
+	struct seen *flushed = x.dev ? find_file(x.dev, x.ino) : nullptr;
 
 	if (x.writeback) {
 		put_writeback(&x);

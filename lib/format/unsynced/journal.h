@@ -20,7 +20,7 @@ enum record_kind {                      /* see inside.h */
 	RECORD_SWAPPED, RECORD_FREED, RECORD_FLUSHED, RECORD_RANGE, RECORD_ALL, RECORD_WRITEBACK, RECORD_CLOSED,
 };
 
-/* Creates or continues the journal in a directory. `now_ns` points to the virtual time, or is NULL in real time. */
+/* Creates or continues the journal in a directory. `now_ns` points to the virtual time, or is nullptr in real time. */
 void journal_open(const char *directory, const uint64_t *now_ns);
 /* Raises the size up to which mapped files are saved from 64 MiB to 1 GiB.  Each flush of such a file then copies it. */
 void journal_allow_large_mappings(void);

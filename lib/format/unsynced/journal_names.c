@@ -35,7 +35,7 @@ static bool has_unsaved_link(const struct stat *st)
 static bool find_beside(ino_t ino, char path[PATH_MAX])
 {
 	const int length = (int)(strrchr(path, '/') + 1 - path);
-	const struct dirent *e = NULL;
+	const struct dirent *e = nullptr;
 	char parent[PATH_MAX];
 	DIR *directory;
 
@@ -135,7 +135,7 @@ void journal_save(struct naming *n)
 /* Follows the file that has lost its name in the last change. */
 static void track_saved(const struct stat *old, struct name *change)
 {
-	struct stat st = { 0 };
+	struct stat st = {};
 
 	lstat(journal_saved_path(journal_directory, change->saved).text, &st);
 	if (st.st_ino == old->st_ino && st.st_dev == old->st_dev)

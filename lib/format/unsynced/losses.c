@@ -64,8 +64,8 @@ void range_include(struct unsynced_range *range, uint64_t from, uint64_t to, uin
 /* Finds the bytes of the unit that the undo changes.  `to` is 0 if there are none. */
 static struct unsynced_range changed_bytes(const struct file *f, size_t k, int fd)
 {
-	char before[BLOCK_BYTES] = { 0 }, after[BLOCK_BYTES];
-	struct unsynced_range changed = { 0 };
+	char before[BLOCK_BYTES] = {}, after[BLOCK_BYTES];
+	struct unsynced_range changed = {};
 	const uint64_t at = f->touch[k].at;
 
 	if (!undo_changes_unit(f, k) || pread(fd, before, f->unit, (off_t)at) < 0)

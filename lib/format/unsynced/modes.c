@@ -19,7 +19,7 @@ static struct unlocked *find_unlocked(const struct crash *c, const struct stat *
 	for (struct unlocked *u = c->unlocked; u < c->unlocked + c->unlocked_count; u++)
 		if (u->ino == st->st_ino && u->dev == st->st_dev)
 			return u;
-	return NULL;
+	return nullptr;
 }
 
 void modes_unlock(struct crash *c, const char *directory)
@@ -96,14 +96,14 @@ void modes_decide(struct crash *c, enum mood mood)
 	}
 }
 
-/* Returns the first of the file's changes after the last one that is kept, or NULL. */
+/* Returns the first of the file's changes after the last one that is kept, or nullptr. */
 static const struct entry *first_lost_change(const struct file *f)
 {
-	const struct entry *first = NULL;
+	const struct entry *first = nullptr;
 
 	for (const struct entry *e = f->first; e; e = e->next)
 		if (e->r->kind == RECORD_MODE && (!e->is_lost || !first))
-			first = e->is_lost ? e : NULL;
+			first = e->is_lost ? e : nullptr;
 	return first;
 }
 

@@ -96,12 +96,12 @@ static bool overlaps(const struct page *p, uint64_t from, uint64_t to)
 	return p->at < to && p->at + BLOCK_BYTES > from;
 }
 
-/* Returns the page after `p`, or the first for NULL, that the DATA record touches.  Returns NULL after the last. */
+/* Returns the page after `p`, or the first for nullptr, that the DATA record touches.  Returns nullptr after the last. */
 static struct page *next_page(const struct inode *i, const struct record *r, struct page *p)
 {
 	p = p ? p + 1 : page_from(i, r->at);
 	if (p == i->page + i->pages || p->at >= r->at + r->span)
-		return NULL;
+		return nullptr;
 	while (p->touch->r != r)
 		p->touch++;
 	/* The record has saved the stores before it, so they have happened. */
@@ -109,10 +109,10 @@ static struct page *next_page(const struct inode *i, const struct record *r, str
 	return update(i, p);
 }
 
-/* Returns the DATA entry after `e` that belongs to the same SIZE or CUT, or NULL. */
+/* Returns the DATA entry after `e` that belongs to the same SIZE or CUT, or nullptr. */
 static const struct entry *next_part(const struct entry *e)
 {
-	return e->next && entry_is_part(e->next) ? e->next : NULL;
+	return e->next && entry_is_part(e->next) ? e->next : nullptr;
 }
 
 static void make_dirty(struct inode *i, struct page *p, const struct record *r)
@@ -247,8 +247,8 @@ void pages_write(struct inode *i, const struct entry *e)
 			set_disk_size(i, i->size);
 		e = next_part(e);
 	}
-	for (; e; e = entry_is_part(e) ? next_part(e) : NULL)
-		for (struct page *p = NULL; (p = next_page(i, e->r, p));) {
+	for (; e; e = entry_is_part(e) ? next_part(e) : nullptr)
+		for (struct page *p = nullptr; (p = next_page(i, e->r, p));) {
 			make_dirty(i, p, e->r);
 			if (p->at + BLOCK_BYTES > old_size && i->size > old_size)
 				extend_in_place(i, p);
@@ -257,7 +257,7 @@ void pages_write(struct inode *i, const struct entry *e)
 
 void pages_image(struct inode *i, const struct entry *e)
 {
-	for (struct page *p = NULL; (p = next_page(i, e->r, p));) {
+	for (struct page *p = nullptr; (p = next_page(i, e->r, p));) {
 		const bool dirty = p->dirty;
 
 		if (!p->touch->stored)
@@ -287,7 +287,7 @@ static void discard(struct inode *i, struct page *p, const struct record *r, boo
 static bool had_data(const struct page *p)
 {
 	static const char zeros[BLOCK_BYTES];
-	char bytes[BLOCK_BYTES] = { 0 };
+	char bytes[BLOCK_BYTES] = {};
 
 	touch_undo(p->touch, BLOCK_BYTES, bytes);
 	return memcmp(bytes, zeros, BLOCK_BYTES) != 0;
@@ -323,7 +323,7 @@ void pages_cut(struct inode *i, const struct entry *e)
 
 	i->size = e->size;
 	for (const struct entry *part = e; (part = next_part(part));)
-		for (struct page *p = NULL; (p = next_page(i, part->r, p));)
+		for (struct page *p = nullptr; (p = next_page(i, part->r, p));)
 			cut_page(i, p, r, part->r);
 	if (r->flags & CUT_TRUNCATES)
 		set_disk_size(i, i->size);

@@ -40,11 +40,11 @@ struct journal_head *journal_map(const char *directory, int flags)
 	snprintf(path, sizeof(path), "%s/" JOURNAL_NAME, directory);
 	fd = open(path, O_RDWR | O_CLOEXEC | flags, 0600);
 	if (fd < 0)
-		return NULL;
+		return nullptr;
 	if (!ftruncate(fd, (off_t)journal_capacity()))
-		at = mmap(NULL, journal_capacity(), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_NORESERVE, fd, 0);
+		at = mmap(nullptr, journal_capacity(), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_NORESERVE, fd, 0);
 	close(fd);
-	return at == MAP_FAILED ? NULL : at;
+	return at == MAP_FAILED ? nullptr : at;
 }
 
 void journal_unmap(struct journal_head *head)

@@ -11,7 +11,7 @@
 /* Returns the time up to which the file's changes of length are durable. */
 static uint64_t settle_size(const struct file *f, uint64_t durable_ns)
 {
-	const struct record **resize = NULL;
+	const struct record **resize = nullptr;
 	size_t resizes = 0, room = 0;
 	uint64_t sized_ns = durable_ns;
 

@@ -25,7 +25,7 @@ static bool is_fsync(const struct pruned *flush)
 	return !(flush->r->flags & FLUSH_DATA);
 }
 
-/* Returns the newest flush from this record on, or NULL. */
+/* Returns the newest flush from this record on, or nullptr. */
 static struct pruned *find_flush(struct pruned *p)
 {
 	while (p && p->r->kind != RECORD_FLUSHED)
@@ -40,7 +40,7 @@ static bool is_write(const struct record *r)
 
 static void mark_ticks(struct pruned *newest)
 {
-	struct pruned *newer = NULL;
+	struct pruned *newer = nullptr;
 
 	for (struct pruned *p = newest; p; p = p->older) {
 		if (!record_sets_time(p->r))
@@ -100,7 +100,7 @@ static void drop(struct pruned *flush, const struct pruned *end)
 
 static void prune_file(struct pruned *newest)
 {
-	struct retained later = { 0 };
+	struct retained later = {};
 	bool has_dropped = false;
 
 	mark_ticks(newest);
@@ -138,8 +138,8 @@ static void insert(struct pruned **link, struct pruned *p)
 void prune_records(struct pruned *all, size_t count)
 {
 	struct pruned **newest = must_calloc(count + 1, sizeof(struct pruned *));
-	struct numbering files = { 0 };
-	struct memory memory = { 0 };
+	struct numbering files = {};
+	struct memory memory = {};
 
 	for (struct pruned *p = all; p < all + count; p++) {
 		const uint32_t file = numbering_add(&files, &memory, splitmix_mix(p->r->dev) + p->r->ino);
@@ -151,7 +151,7 @@ void prune_records(struct pruned *all, size_t count)
 			continue;
 		}
 		prune_file(newest[file]);
-		newest[file] = NULL;
+		newest[file] = nullptr;
 	}
 	for (uint32_t file = 0; file < files.count; file++)
 		prune_file(newest[file]);

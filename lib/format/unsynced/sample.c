@@ -53,7 +53,7 @@ static bool contains(const uint64_t *hashes, size_t count, uint64_t hash)
 
 static void collect(struct crash *posix, struct crash *ext4, struct unsynced_loss loss, struct unsynced_sample *sample)
 {
-	uint64_t hashes[UNSYNCED_SAMPLE_MAX] = { 0 }, seeds = loss.seed, last_new = 0;
+	uint64_t hashes[UNSYNCED_SAMPLE_MAX] = {}, seeds = loss.seed, last_new = 0;
 
 	*sample = (struct unsynced_sample){ .count = 0 };
 	for (uint64_t tries = 1; tries < TRIES_MAX && !sample->is_complete; tries++) {

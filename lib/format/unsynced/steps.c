@@ -60,7 +60,7 @@ static void find_sizes(struct file *f, const struct stat *present)
 /* Marks each image of the page that differs from the page's next version.  `t` lists its n records. */
 static void find_stores(int fd, struct touch *t, size_t n)
 {
-	char after[BLOCK_BYTES] = { 0 }, before[BLOCK_BYTES];
+	char after[BLOCK_BYTES] = {}, before[BLOCK_BYTES];
 	bool imaged = false;
 
 	for (size_t k = 0; k < n; k++)
@@ -84,8 +84,8 @@ static void prepare_file(struct crash *c, struct file *f)
 
 	CRASH_NEW(&c->memory, f->change, f->changes);
 	f->changes = 0;
-	find_sizes(f, found ? &st : NULL);
-	touch_list(c, f, found ? path : NULL, BLOCK_BYTES, 0);
+	find_sizes(f, found ? &st : nullptr);
+	touch_list(c, f, found ? path : nullptr, BLOCK_BYTES, 0);
 	if (fd < 0)
 		return;
 	for (size_t k = 0; k < f->touches; k = touch_next_unit(f, k))

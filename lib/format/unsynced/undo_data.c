@@ -27,7 +27,7 @@ static int by_place(const void *a, const void *b)
 /* True if the unit that starts with touch k is only in images, and has the same contents in all of them as now. */
 static bool is_unchanged(const struct file *f, size_t k, int fd)
 {
-	char present[BLOCK_BYTES] = { 0 }, saved[BLOCK_BYTES];
+	char present[BLOCK_BYTES] = {}, saved[BLOCK_BYTES];
 
 	if (pread(fd, present, f->unit, (off_t)f->touch[k].at) < 0)
 		return false;
@@ -135,7 +135,7 @@ void undo_unit(const struct file *f, size_t k, char *bytes)
 static void rewrite_unit(struct crash *c, const struct file *f, size_t k, int fd)
 {
 	const uint64_t at = f->touch[k].at;
-	char bytes[BLOCK_BYTES] = { 0 };
+	char bytes[BLOCK_BYTES] = {};
 
 	if (!crash_check(c, pread(fd, bytes, f->unit, (off_t)at) < 0 ? errno : 0))
 		return;

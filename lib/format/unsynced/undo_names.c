@@ -109,7 +109,7 @@ bool undo_find(const struct crash *c, const struct file *f, char path[PATH_MAX])
 
 bool undo_find_name(const struct crash *c, const struct file *f, char path[PATH_MAX])
 {
-	const struct entry *newest = NULL;
+	const struct entry *newest = nullptr;
 
 	for (const struct entry *e = f->first; e; e = e->next)
 		if ((!newest || e->r->kind == RECORD_MADE) && locate(c, e, path) && !undo_is_saved(c, path))

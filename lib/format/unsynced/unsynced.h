@@ -39,7 +39,7 @@ struct unsynced_loss {
 	/*
 	 * Called once for each removed file or directory that comes back, with the device and inode that it had, the tag
 	 * of the undone change (journal.h), and its present status.  The inode can be the same, or one that another
-	 * removed file had.  May be NULL.
+	 * removed file had.  May be nullptr.
 	 */
 	void (*restored)(void *with, dev_t dev, ino_t old, uint64_t tag, const struct stat *now);
 	void *with;
@@ -49,7 +49,7 @@ struct unsynced_loss {
  * Undoes some unflushed changes of the dead processes, using the journal in `directory`, and removes the journal.
  * `undone` counts the changes. Returns 0, or an errno value if the machine lacks memory or a working disk.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int unsynced_crash(const char *directory, const struct unsynced_loss *, uint64_t *undone);
 
 enum { UNSYNCED_SAMPLE_MAX = 64 };
@@ -62,15 +62,15 @@ struct unsynced_sample {
 };
 
 /* Varies the seed and the extreme of `base`.  Changes no file.  Returns 0 or an errno value. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int unsynced_sample(const char *directory, const struct unsynced_loss *base, struct unsynced_sample *);
 
 /*
  * Copies a directory, with links, holes and attributes.  `to` must not exist.  `journal` is the name of a journal's directory in
- * it, or NULL.  With a journal, both paths must be canonical and on one file system.  A crash with the journal's copy then
+ * it, or nullptr.  With a journal, both paths must be canonical and on one file system.  A crash with the journal's copy then
  * changes nothing outside `to`, whose directory UNSYNCED_ELSEWHERE stands for all other paths.  Returns 0 or an errno value.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int unsynced_clone(const char *from, const char *to, const char *journal);
 
 enum unsynced_change { UNSYNCED_WRITE, UNSYNCED_TRUNCATE, UNSYNCED_CREATE, UNSYNCED_RENAME, UNSYNCED_REMOVE, UNSYNCED_MODE };

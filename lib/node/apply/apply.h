@@ -98,12 +98,12 @@ uint64_t apply_visible_index(const struct apply *, uint64_t index);
 
 /* --- Queries to the state machine: see machine.h --- */
 
-/* Classifies a request.  With the parsed `line` that it came in, which may be NULL, this may also fill in *places. */
+/* Classifies a request.  With the parsed `line` that it came in, which may be nullptr, this may also fill in *places. */
 struct kv_class apply_classify(const struct apply *, struct wire_text type, struct wire_text body,
 				  const struct wire_line *line, struct kv_places *places, const char **error);
 /* Runs a read on the applied state, and appends the fields of its reply. */
 void apply_read(const struct apply *, struct wire_text body, struct buf *fields);
-/* The key-value store, for watches and lease timers.  NULL if the machine is a program. */
+/* The key-value store, for watches and lease timers.  nullptr if the machine is a program. */
 struct kv *apply_keys(const struct apply *);
 /* True once the commands of this version may be proposed, and always for a machine without versions. */
 bool cluster_has_version(const struct apply *, uint32_t version);
@@ -151,7 +151,7 @@ bool apply_hurry_snapshot(struct apply *);
 /* --- Repairs from memory: see rewrite.h --- */
 
 void apply_damage_found(struct apply *, const struct store_damage *);
-/* Returns the description of damage that is not repaired yet, or NULL. */
+/* Returns the description of damage that is not repaired yet, or nullptr. */
 const char *apply_pending_repair(const struct apply *);
 
 /* --- Checksums of the applied entries, which replicas compare: see checksum.h --- */
@@ -172,7 +172,7 @@ bool apply_comparison_is_due(struct apply *);
 /* When the next slice of the state is due to be hashed, or UINT64_MAX. */
 uint64_t apply_comparison_deadline(const struct apply *);
 void apply_request_comparison(struct apply *);
-/* The status field `comparison`, or NULL if none was requested. */
+/* The status field `comparison`, or nullptr if none was requested. */
 const char *apply_comparison_outcome(const struct apply *);
 
 /* --- Members that differ from an agreeing majority: see outvoted.h --- */

@@ -44,12 +44,12 @@ static bool parse_field(const struct wire_value *field, struct checksum_at *at, 
 
 void checksum_load(struct apply *a, uint64_t index, struct wire_text header)
 {
-	struct wire_value field = { 0 };
+	struct wire_value field = {};
 	struct checksum_at at;
 	struct json_scan scan;
 	struct wire_walk rest;
 
-	if (index && !json_scan(&scan, header.p, header.len, NULL, 0, NULL))
+	if (index && !json_scan(&scan, header.p, header.len, nullptr, 0, nullptr))
 		wire_body(WIRE_NAMES("checksum"), header, &field);
 	if (!parse_field(&field, &at, &rest) || at.index != index)
 		at = (struct checksum_at){ .index = index, .base = index };

@@ -47,7 +47,7 @@ static uint32_t count_other_members(const struct apply *a)
 	struct members members;
 
 	consensus_members(a->consensus, &members);
-	return members.count - (members_find(&members, a->env->id) != NULL);
+	return members.count - (members_find(&members, a->env->id) != nullptr);
 }
 
 /* --- Comparing --- */

@@ -48,7 +48,7 @@ enum { TYPE, UPTO, INDEX, NODE };       /* fields of an entry */
 
 static bool runs_program(const struct apply *a)
 {
-	return a->env->options->machine != NULL;
+	return a->env->options->machine != nullptr;
 }
 
 static bool has_version_3(const struct apply *a)
@@ -171,7 +171,7 @@ void poison_reset(struct apply *a, uint64_t index)
 	poison->scanned = poison->last_command = poison->final = index; /* later entries are scanned again */
 	poison->last_decision = has_version_3(a) ? index : 0;
 	poison->legacy = 0;
-	poison->failure = (struct poison_failure){ 0 };
+	poison->failure = (struct poison_failure){};
 }
 
 void poison_release(struct apply *a)
@@ -252,7 +252,7 @@ static uint64_t propose(struct apply *a, struct buf *text)
 /* Proposes `answered`, with checks for the newly answered commands: those from after + 1 to `upto`. */
 static uint64_t propose_answered(struct apply *a, uint64_t after, uint64_t upto)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	assert(after <= upto);
 	buf_printf(&text, "{\"type\":\"answered\",\"upto\":%" PRIu64, upto);
@@ -263,7 +263,7 @@ static uint64_t propose_answered(struct apply *a, uint64_t after, uint64_t upto)
 /* The leader decides nothing more until this entry is committed. */
 static void propose_verdict(struct apply *a, bool skips)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 	uint64_t index;
 
 	buf_printf(&text, "{\"type\":\"%s\",\"index\":%" PRIu64, skips ? "passed_over" : "stuck", a->poison.stuck);

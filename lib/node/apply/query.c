@@ -22,7 +22,7 @@ void apply_read(const struct apply *a, struct wire_text body, struct buf *fields
 
 struct kv *apply_keys(const struct apply *a)
 {
-	return a->machine->store ? a->machine->store(a->machine_state) : NULL;
+	return a->machine->store ? a->machine->store(a->machine_state) : nullptr;
 }
 
 bool cluster_has_version(const struct apply *a, uint32_t version)

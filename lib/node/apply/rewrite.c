@@ -23,7 +23,7 @@ void apply_damage_found(struct apply *a, const struct store_damage *damage)
 
 const char *apply_pending_repair(const struct apply *a)
 {
-	return a->rewrite.is_pending ? a->rewrite.finding.text : NULL;
+	return a->rewrite.is_pending ? a->rewrite.finding.text : nullptr;
 }
 
 static bool is_covered(const struct apply *a, uint64_t index)

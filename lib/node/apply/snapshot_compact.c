@@ -59,7 +59,7 @@ static void compact_counts(struct apply *a)
 		if (a->checksum.peer[i].state.differs)
 			kept[count++] = a->checksum.peer[i].state.differs;
 	}
-	storage_compact_counts(a->storage, count ? kept : NULL, count);
+	storage_compact_counts(a->storage, count ? kept : nullptr, count);
 }
 
 /*

@@ -41,12 +41,12 @@ static int skip_line(void *ctx, const char *json, size_t len, const char **why)
 /* A replaced record can contradict another one.  Only the whole file shows whether the directory needs a repair. */
 static void explain_refusal(struct apply *a, uint64_t index, struct store_report *report)
 {
-	struct store_report damage = { 0 };
+	struct store_report damage = {};
 
-	if (store_snapshot_load(storage_store(a->storage), index, skip_line, NULL, &damage) == STORE_ECORRUPT)
+	if (store_snapshot_load(storage_store(a->storage), index, skip_line, nullptr, &damage) == STORE_ECORRUPT)
 		*report = damage;
 	else
-		repair_set_directory(NULL);
+		repair_set_directory(nullptr);
 }
 
 int snapshot_load_some(struct apply *a, struct snapshot_load *load, uint64_t *budget, struct store_report *report)
@@ -99,5 +99,5 @@ void snapshot_roll_back(struct apply *a)
 	}
 	a->machine->reset(a->machine_state);
 	a->submitted = a->applied = 0;
-	checksum_load(a, 0, (struct wire_text){ 0 });
+	checksum_load(a, 0, (struct wire_text){});
 }

@@ -110,7 +110,7 @@ static void install_done(void *arg)
 	struct receiving *r = arg;
 	struct apply *a = r->apply;
 
-	a->snapshots.receiving = NULL;
+	a->snapshots.receiving = nullptr;
 	a->snapshots.unsent = r->load.index;
 	snapshot_check_stop(a);
 	if (r->rc == STORE_ESYSTEM && !r->report.no_room)
@@ -168,15 +168,15 @@ uint32_t apply_decode_chunk(struct apply *a, const struct wire_value *data)
 struct wire_text apply_chunk_header(const struct apply *a)
 {
 	const struct buf *chunk = &a->snapshots.chunk_in;
-	const char *end = chunk->len ? memchr(chunk->at, '\n', chunk->len) : NULL;
-	struct wire_text header = { 0 };
+	const char *end = chunk->len ? memchr(chunk->at, '\n', chunk->len) : nullptr;
+	struct wire_text header = {};
 	struct json_scan scan;
 
 	if (!end || end - chunk->at <= SNAPSHOT_CHECKSUM_BYTES)
 		return header;
 	header.p = chunk->at + SNAPSHOT_CHECKSUM_BYTES;
 	header.len = (size_t)(end - header.p);
-	return json_scan(&scan, header.p, header.len, NULL, 0, NULL) ? (struct wire_text){ 0 } : header;
+	return json_scan(&scan, header.p, header.len, nullptr, 0, nullptr) ? (struct wire_text){} : header;
 }
 
 bool apply_store_chunk(struct apply *a, uint64_t index, uint64_t offset, bool done)

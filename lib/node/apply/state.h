@@ -16,7 +16,7 @@ struct apply {
 	struct consensus *consensus;
 	const struct consensus_view *view;
 
-	const struct machine *machine;  /* NULL before apply_open */
+	const struct machine *machine;  /* nullptr before apply_open */
 	void *machine_state;
 	bool machine_became_ready;      /* apply_machine_ready was called since the last snapshot turn */
 	uint64_t applied, submitted;

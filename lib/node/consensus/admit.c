@@ -71,7 +71,7 @@ static bool log_has(struct consensus *c, uint64_t id)
 	return false;
 }
 
-/* The sender of the line gets a message with this node's id, and with a number in `field` unless that is NULL. */
+/* The sender of the line gets a message with this node's id, and with a number in `field` unless that is nullptr. */
 static void send_identity(struct consensus *c, const struct wire_line *line, const char *field, uint64_t number)
 {
 	char name[WIRE_NAME_BYTES_MAX + 1];
@@ -171,7 +171,7 @@ static bool admits_cluster_id(struct consensus *c, const struct wire_line *line,
 	}
 	/* The sender has not learned the id, and this node may have no other reason to write to it. */
 	if (!greeting && !wire_text_is(line->type, "identity"))
-		send_identity(c, line, NULL, 0);
+		send_identity(c, line, nullptr, 0);
 	return greeting;
 }
 

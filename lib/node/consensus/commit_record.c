@@ -116,14 +116,14 @@ uint64_t commit_record_deadline(const struct consensus *c)
 struct wire_failure consensus_stale_refusal(const struct consensus *c, uint64_t applied)
 {
 	const struct commit_record *record = &c->commit_record;
-	struct wire_failure refusal = { WIRE_UNAVAILABLE, REASON_NO_LEADER, NULL };
+	struct wire_failure refusal = { WIRE_UNAVAILABLE, REASON_NO_LEADER, nullptr };
 
 	if (c->env->is_rejoining) {
 		refusal.reason = REASON_DAMAGED;
 		refusal.text = "this node has lost its data, and is rejoining its cluster: use another node";
 	} else if (record->tracking) {
 		refusal.reason = REASON_LOADING;
-		refusal.text = applied >= record->floor ? NULL : "this node is still replaying its log: retry in a moment";
+		refusal.text = applied >= record->floor ? nullptr : "this node is still replaying its log: retry in a moment";
 	} else if (!record->loaded_last) {
 		refusal.text = "this node is new and has not caught up with a leader: use another node, or start a majority";
 	} else {

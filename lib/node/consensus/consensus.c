@@ -59,7 +59,7 @@ const struct outcome *consensus_step(struct consensus *c, const struct event *ev
 	assert(!c->stepping);
 	outcome->unknown = outcome->elsewhere = false;
 	outcome->refused = REFUSED_NOT;
-	outcome->why = NULL;
+	outcome->why = nullptr;
 	outcome->number = 0;
 	if (event->kind != EVENT_ROTATED && lineage_stopping(c)) {
 		outcome->refused = REFUSED_NOT_LEADER;
@@ -95,7 +95,7 @@ static void cancel_messages_of_past_term(struct consensus *c, const struct progr
 	if (progress->term == c->lane.term && !strcmp(progress->proposer, c->lane.proposer) &&
 	    (progress->leads || !c->view.leads))
 		return;
-	outbox_cancel(c->outbox, NULL, LANE_ENTRIES);
+	outbox_cancel(c->outbox, nullptr, LANE_ENTRIES);
 	c->lane.term = progress->term;
 	snprintf(c->lane.proposer, sizeof(c->lane.proposer), "%s", progress->proposer);
 }
@@ -104,9 +104,9 @@ static void cancel_messages_of_past_term(struct consensus *c, const struct progr
 static void cancel_messages_for_past_leader(struct consensus *c, const struct stepped *step)
 {
 	if (step->epoch != c->view.epoch)
-		outbox_cancel(c->outbox, NULL, LANE_FORWARDS);
+		outbox_cancel(c->outbox, nullptr, LANE_FORWARDS);
 	if (*step->leader && !c->lane.has_leader && !step->leads)
-		outbox_cancel(c->outbox, NULL, LANE_ENTRIES);
+		outbox_cancel(c->outbox, nullptr, LANE_ENTRIES);
 	c->lane.has_leader = *step->leader;
 }
 
@@ -168,7 +168,7 @@ enum membership consensus_membership(const struct consensus *c, const char *name
 
 void consensus_status(const struct consensus *c, struct standing *standing)
 {
-	*standing = (struct standing){ 0 };
+	*standing = (struct standing){};
 	c->protocol->standing(c->driver, standing);
 }
 
@@ -177,7 +177,7 @@ void consensus_standing(const struct consensus *c, struct standing *standing)
 	consensus_status(c, standing);
 	json_decref(standing->own);
 	json_decref(standing->more);
-	standing->own = standing->more = NULL;
+	standing->own = standing->more = nullptr;
 }
 
 void consensus_request_readmission(struct consensus *c)
@@ -223,12 +223,12 @@ bool consensus_put_snapshot_header(struct consensus *c, uint64_t index, struct b
 
 struct store_pos consensus_oldest_record(const struct consensus *c)
 {
-	return c->protocol->keep_from ? c->protocol->keep_from(c->driver) : (struct store_pos){ 0 };
+	return c->protocol->keep_from ? c->protocol->keep_from(c->driver) : (struct store_pos){};
 }
 
 struct registers_extent consensus_registers(const struct consensus *c)
 {
-	return c->protocol->registers ? c->protocol->registers(c->driver) : (struct registers_extent){ 0 };
+	return c->protocol->registers ? c->protocol->registers(c->driver) : (struct registers_extent){};
 }
 
 void consensus_move_registers(struct consensus *c, uint32_t segment)

@@ -98,7 +98,7 @@ bool consensus_can_forward(const struct consensus *);
 void consensus_open(struct consensus *, const struct members *);
 /* Loads the header of the newest snapshot.  Exits if it is invalid. */
 void consensus_load_snapshot(struct consensus *, struct wire_text header, uint64_t bytes);
-/* Loads one record of the log.  Returns NULL, or the reason why it is invalid. */
+/* Loads one record of the log.  Returns nullptr, or the reason why it is invalid. */
 const char *consensus_load_record(struct consensus *, struct wire_text json, struct store_pos);
 /* The entries up to this index are loaded, and a loaded record states that they are committed. */
 uint64_t consensus_loaded_commit(const struct consensus *);
@@ -203,7 +203,7 @@ struct request_cost consensus_own_request_cost(const struct consensus *, struct 
  * was acknowledged before `before_ns`.  With 0, only this node's copy is used.  False: call again in a later turn.
  */
 bool consensus_export_state(struct consensus *, uint64_t before_ns, struct buf *records);
-/* Returns error 11.  Its text is NULL if a state with this applied index is recent enough for stale reads. */
+/* Returns error 11.  Its text is nullptr if a state with this applied index is recent enough for stale reads. */
 struct wire_failure consensus_stale_refusal(const struct consensus *, uint64_t applied);
 /* True if the log had no entries when this process started. */
 bool consensus_started_empty(const struct consensus *);
@@ -242,7 +242,7 @@ void consensus_put_evidence_reply(struct consensus *, struct wire_text src, stru
 void evidence_receive(struct evidence *, const struct wire_line *);
 /* Examines the `status_ok` of any peer that is not damaged. */
 void evidence_receive_registers(struct evidence *, const struct wire_line *);
-/* Examines a leader's `status_ok`.  Returns NULL if the directory may be given up, or else a sentence about that leader. */
+/* Examines a leader's `status_ok`.  Returns nullptr if the directory may be given up, or else a sentence about that leader. */
 const char *evidence_check(struct evidence *, const struct wire_line *);
 
 /* --- The founding of a new cluster: see founding.h --- */
@@ -257,7 +257,7 @@ bool consensus_postpones_founding(const struct consensus *);
 uint64_t consensus_founding_deadline(const struct consensus *);
 /* Call it in each turn.  Logs that another node's data prevents the founding. */
 void consensus_watch_founding(struct consensus *);
-/* Returns why this node has no cluster, as error 11.  The text is NULL without a special cause, and valid until the next call. */
+/* Returns why this node has no cluster, as error 11.  The text is nullptr without a special cause, and valid until the next call. */
 struct wire_failure consensus_founding_obstacle(struct consensus *);
 /* True if this node is empty, and another one is known to hold data. */
 bool consensus_knows_of_data(const struct consensus *);

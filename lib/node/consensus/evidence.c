@@ -74,8 +74,8 @@ struct evidence {
 static uint32_t canonical_checksum(struct wire_text value, size_t most)
 {
 	size_t flags = JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL;
-	json_t *json = value.len <= most ? json_loadb(value.p, value.len, flags, NULL) : NULL;
-	char *text = json ? json_dumps(json, JSON_ENCODE_ANY | JSON_COMPACT | JSON_SORT_KEYS) : NULL;
+	json_t *json = value.len <= most ? json_loadb(value.p, value.len, flags, nullptr) : nullptr;
+	char *text = json ? json_dumps(json, JSON_ENCODE_ANY | JSON_COMPACT | JSON_SORT_KEYS) : nullptr;
 	uint32_t checksum = text ? store_crc32c(text, strlen(text)) : 0;
 
 	free(text);
@@ -283,7 +283,7 @@ void consensus_put_evidence_reply(struct consensus *c, struct wire_text src, str
 	consensus_put_lineage(c, reply);
 	buf_puts(reply, ",\"sample\":[");
 	for (uint64_t index = first; index < first + SAMPLE_ENTRIES && index <= c->view.commit && bytes < NODE_STAGE_BYTES; index++) {
-		struct wire_text command = { 0 };
+		struct wire_text command = {};
 
 		if (index >= storage_first_index(c->storage) && index <= storage_last_index(c->storage))
 			command = storage_entry_if_intact(c->storage, index);
@@ -324,7 +324,7 @@ struct sample_counts { unsigned same_data, different, different_committed; };
 
 static struct sample_counts compare_sample(const struct evidence *e, const struct wire_value *theirs)
 {
-	struct sample_counts counts = { 0 };
+	struct sample_counts counts = {};
 	struct wire_value item;
 	struct wire_walk walk;
 	uint64_t checksum;
@@ -380,5 +380,5 @@ const char *evidence_check(struct evidence *e, const struct wire_line *status)
 	/* A status has the index that clients see, which is at least that of the log. */
 	if (commit < e->committed || e->sample_differs || (wire_text_is(status->src, e->leader) && has_shorter_or_other_log(e)))
 		return "lacks entries that this directory shows as committed, probably because the disks of a majority were rolled back";
-	return e->unconfirmed ? "and the other reachable nodes lack a register that this directory shows as chosen" : NULL;
+	return e->unconfirmed ? "and the other reachable nodes lack a register that this directory shows as chosen" : nullptr;
 }

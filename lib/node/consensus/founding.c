@@ -49,16 +49,16 @@ bool consensus_was_outsider(const struct consensus *c)
 	return c->founding.was_outsider;
 }
 
-/* Returns a node that holds data, or NULL. */
+/* Returns a node that holds data, or nullptr. */
 static const char *data_holder(const struct consensus *c)
 {
 	const struct founding *f = &c->founding;
 
 	if (!consensus_is_empty(c))
-		return NULL;
+		return nullptr;
 	if (f->with_data.count)
 		return f->with_data.member[0].name;
-	return f->announced.count ? f->announced.member[0].name : NULL;
+	return f->announced.count ? f->announced.member[0].name : nullptr;
 }
 
 bool consensus_knows_of_data(const struct consensus *c)
@@ -155,7 +155,7 @@ struct wire_failure consensus_founding_obstacle(struct consensus *c)
 		reason = explain_wait(c, text);
 	}
 	buf_putc(text, '\0');
-	return (struct wire_failure){ WIRE_UNAVAILABLE, reason, *text->at ? text->at : NULL };
+	return (struct wire_failure){ WIRE_UNAVAILABLE, reason, *text->at ? text->at : nullptr };
 }
 
 /* A node that replaces a lost directory also has peers with data.  It learns their id long before this warning is due. */

@@ -70,7 +70,7 @@ void lineage_load_commit(struct consensus *c)
 void lineage_record(struct consensus *c)
 {
 	struct lineage *l = current(c);
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	if (!l->list.count)
 		return;
@@ -217,8 +217,8 @@ bool consensus_has_command(struct consensus *c, uint64_t index, struct wire_text
 
 	if (!entry.p || wire_text_equal(entry, command))
 		return true;
-	ours = json_loadb(entry.p, entry.len, flags, NULL);
-	theirs = json_loadb(command.p, command.len, flags, NULL);
+	ours = json_loadb(entry.p, entry.len, flags, nullptr);
+	theirs = json_loadb(command.p, command.len, flags, nullptr);
 	same = !ours || !theirs || json_equal(ours, theirs);
 	json_decref(ours);
 	json_decref(theirs);

@@ -13,7 +13,7 @@
 
 void consensus_open(struct consensus *c, const struct members *initial)
 {
-	const char *why = NULL;
+	const char *why = nullptr;
 
 	assert(!c->driver);
 	c->driver = c->protocol->open(c->env->node, c->env->options, initial, &why);
@@ -35,13 +35,13 @@ const char *consensus_load_record(struct consensus *c, struct wire_text json, st
 
 	assert(!c->started);
 	if (restore_id_parse(json, &c->view.restore_id) || identity_load(c, json))
-		return NULL;
+		return nullptr;
 	if (commit_record_load(c, json)) {
 		lineage_load_commit(c);
-		return NULL;
+		return nullptr;
 	}
 	if (lineage_load(c, json) || upgrade_load(c, json) || versions_load(c, json))
-		return NULL;
+		return nullptr;
 	c->loaded_promise |= WIRE_TAKE(&walk, "{\"promised\":");
 	return c->protocol->load_record(c->driver, json, pos);
 }

@@ -18,7 +18,7 @@ struct consensus {
 	struct outbox *outbox;
 
 	const struct protocol *protocol;
-	void *driver;                   /* the protocol's state; NULL before consensus_open */
+	void *driver;                   /* the protocol's state; nullptr before consensus_open */
 	bool loaded_promise;            /* the log has a Paxos promise: the node may have taken part without any entry */
 	bool started;                   /* consensus_start was called */
 	uint64_t started_ns;            /* when */

@@ -46,7 +46,7 @@ static struct peer_version *peer_of(struct versions *versions, struct wire_text 
 	if (versions->peers == PEERS_MAX)
 		memmove(versions->peer, versions->peer + 1, --versions->peers * sizeof(*versions->peer));
 	peer = &versions->peer[versions->peers++];
-	*peer = (struct peer_version){ 0 };
+	*peer = (struct peer_version){};
 	memcpy(peer->name, name.p, name.len);
 	return peer;
 }
@@ -65,7 +65,7 @@ static struct peer_version *next_member(struct consensus *c, struct walk *walk)
 		if (!env_is_self(c->env, name))
 			return peer_of(&c->versions, wire_text_of(name));
 	}
-	return NULL;
+	return nullptr;
 }
 
 static struct peer_version *first_member(struct consensus *c, struct walk *walk)
@@ -145,7 +145,7 @@ static void merge_rows(struct consensus *c, struct wire_text object)
 
 void versions_record(struct consensus *c)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	if (!c->versions.recorded || c->upgrade.recorded == NODE_VERSION)
 		return;
@@ -244,7 +244,7 @@ bool consensus_find_outdated(struct consensus *c, uint32_t version, uint64_t ask
 {
 	struct walk walk;
 
-	*found = (struct peer_version){ 0 };
+	*found = (struct peer_version){};
 	for (struct peer_version *peer = first_member(c, &walk); peer; peer = next_member(c, &walk)) {
 		if (peer->version >= version)
 			continue;
@@ -298,7 +298,7 @@ bool versions_allow_founding(struct consensus *c)
 	consensus_standing(c, &standing);
 	for (uint32_t i = 0; i < standing.members.count; i++) {
 		const char *name = standing.members.member[i].name;
-		struct peer_version *peer = env_is_self(c->env, name) ? NULL : peer_of(versions, wire_text_of(name));
+		struct peer_version *peer = env_is_self(c->env, name) ? nullptr : peer_of(versions, wire_text_of(name));
 
 		members |= UINT64_C(1) << i;
 		if (!peer || peer->serial)

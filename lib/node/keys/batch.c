@@ -128,7 +128,7 @@ uint32_t batch_count(struct wire_text entry)
 /* At the end of an array, this stays before the bracket, and the element is absent. */
 static struct wire_value next_element(struct skip *s)
 {
-	struct wire_value element = { 0 };
+	struct wire_value element = {};
 
 	if (skip_value(s, &element))
 		skip_comma(s);
@@ -170,7 +170,7 @@ static bool read_write_in_session(struct skip *s, struct plain_write *write)
 	return is_plain;
 }
 
-__attribute__((flatten))
+[[gnu::flatten]]
 void batch_next(struct batch *batch, struct batch_command *command, struct buf *scratch)
 {
 	struct skip s = { .start = batch->start, .p = batch->rest.p, .end = batch->rest.end, .depth_max = JSON_DEPTH_MAX };

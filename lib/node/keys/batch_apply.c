@@ -56,7 +56,7 @@ static void parse_group(const struct kv *kv, struct batch *batch, struct parsed 
 
 void kv_apply_batch(struct kv *kv, uint64_t index, struct batch *batch, struct buf *reply, const struct kv_observer *observer)
 {
-	struct buf scratch[RECORDS_PREFETCH_KEYS] = { 0 };
+	struct buf scratch[RECORDS_PREFETCH_KEYS] = {};
 	struct parsed group[RECORDS_PREFETCH_KEYS];
 
 	assert(index + kv->offset > kv->applied);

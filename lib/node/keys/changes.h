@@ -17,7 +17,7 @@
 
 struct kv;
 
-/* Each value is the concatenation of two pieces; the second may be empty. [0].p is NULL if the key is absent. */
+/* Each value is the concatenation of two pieces; the second may be empty. [0].p is nullptr if the key is absent. */
 struct kv_change {
 	uint64_t index;                 /* of the command */
 	struct wire_text key;           /* in canonical form */
@@ -28,7 +28,7 @@ struct kv_change {
  * Sets *place to the position of the first change at or after the log index *index.  Returns false if the history does
  * not reach back that far, and sets *index to the first index that it covers.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool kv_changes_from(const struct kv *, uint64_t *index, uint64_t *place);
 
 /* Reads the change at *place and advances.  The texts are valid until the kv changes.  KV_FORGOTTEN: it was dropped. */
@@ -51,7 +51,7 @@ void changes_free(struct changes *);
 void changes_set_limit(struct changes *, size_t bytes);
 
 /*
- * Call before a key changes.  `r` is its record, or NULL. `value` is what state_put will store, or {0} for a deletion.
+ * Call before a key changes.  `r` is its record, or nullptr. `value` is what state_put will store, or {} for a deletion.
  * An append to a long list does not copy the list.
  */
 void changes_add(struct changes *, uint64_t index, const struct key *, const struct record *r, struct value);

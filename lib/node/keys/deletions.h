@@ -19,7 +19,7 @@
 /* All zero is empty. */
 struct deletions {
 	uint64_t floor;                 /* nothing is known about the deletions up to this index */
-	uint64_t *index;                /* by bucket; 0: the floor.  NULL until a bucket is used. */
+	uint64_t *index;                /* by bucket; 0: the floor.  nullptr until a bucket is used. */
 	size_t used;                    /* the number of buckets above the floor */
 };
 
@@ -35,7 +35,7 @@ uint64_t deletions_last(const struct deletions *, struct wire_text key);
 uint64_t deletions_bytes(const struct deletions *, uint64_t index);
 void deletions_write(const struct deletions *, struct buf *lines);
 /* Loads the array of a line, and sets *newest to its greatest index.  False: it is invalid, and nothing has changed. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool deletions_load(struct deletions *, const struct wire_value *array, uint64_t *newest);
 
 #endif

@@ -13,7 +13,7 @@ enum {
 
 static bool adds_timer(const struct kv *kv, const struct op *op)
 {
-	struct buf scratch = { 0 };
+	struct buf scratch = {};
 	const struct record *r;
 	struct key key;
 
@@ -45,7 +45,7 @@ static uint64_t add_operations(const struct kv *kv, const struct op_list *ops, s
 struct kv_demand kv_demand(const struct kv *kv, struct wire_text body, uint64_t unapplied_bytes)
 {
 	struct wire_walk start = { body.p, body.p + body.len };
-	struct kv_demand demand = { 0 };
+	struct kv_demand demand = {};
 	uint64_t values = 0;
 	struct request q;
 

@@ -57,7 +57,7 @@ uint64_t kv_digest_begin(struct kv *kv)
 
 bool kv_digest_next(struct kv *kv, size_t bytes, uint64_t *sum)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 	bool has_more = kv_snapshot_next(kv, bytes, &lines);
 
 	for (size_t start = 0; start < lines.len;) {

@@ -53,7 +53,7 @@ void kv_drop_replies_prepare(const struct kv *kv, struct buf *command)
 uint64_t kv_idle_reply_bytes(const struct kv *kv, uint64_t idle_index)
 {
 	enum { LARGE, MEDIUM, SMALL, CLASSES };
-	uint64_t idle[CLASSES] = { 0 }, live[CLASSES] = { 0 }, total = 0;
+	uint64_t idle[CLASSES] = {}, live[CLASSES] = {}, total = 0;
 
 	for (const struct session *s = kv->sessions.oldest; s; s = s->newer) {
 		for (uint64_t seq = session_first(s); seq <= s->seq; seq++) {

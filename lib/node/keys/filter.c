@@ -5,7 +5,7 @@
 
 static bool read_stem(struct buf *out, const struct wire_value *prefix)
 {
-	struct buf scratch = { 0 };
+	struct buf scratch = {};
 	struct wire_text stem;
 	bool is_valid = canon_stem(prefix, &stem, &scratch);
 
@@ -28,7 +28,7 @@ static bool read_channels(struct kv_filter *f, const struct wire_value *channels
 		return false;
 	while (wire_walk_next(&walk, &prefix)) {
 		MUST_RESERVE(f->channel, room, f->channels + 1);
-		f->channel[f->channels] = (struct buf){ 0 };
+		f->channel[f->channels] = (struct buf){};
 		if (!read_stem(&f->channel[f->channels++], &prefix))
 			return false;
 	}
@@ -42,13 +42,13 @@ const char *kv_filter_read(struct kv_filter *f, struct wire_text body)
 	struct wire_value field[FIELDS];
 
 	wire_body(WIRE_NAMES("key", "value", "holder", "prefix", "channels"), body, field);
-	*f = (struct kv_filter){ 0 };
+	*f = (struct kv_filter){};
 	if (!read_stem(&f->prefix, &field[PREFIX]))
 		return "'prefix' must be a string";
 	for (size_t i = 0; i < PREFIX; i++)
 		if (field[i].kind != WIRE_ABSENT)
 			canon_add(part[i], field[i].json);
-	return read_channels(f, &field[CHANNELS]) ? NULL : "'channels' must be an array of prefixes";
+	return read_channels(f, &field[CHANNELS]) ? nullptr : "'channels' must be an array of prefixes";
 }
 
 void kv_filter_release(struct kv_filter *f)
@@ -60,5 +60,5 @@ void kv_filter_release(struct kv_filter *f)
 	while (f->channels)
 		buf_release(&f->channel[--f->channels]);
 	free(f->channel);
-	f->channel = NULL;
+	f->channel = nullptr;
 }

@@ -17,8 +17,8 @@ struct kv_filter {
 	size_t channels;
 };
 
-/* Parses a watch request.  Returns NULL, or the text for error 12.  Release the filter in either case. */
-__attribute__((warn_unused_result))
+/* Parses a watch request.  Returns nullptr, or the text for error 12.  Release the filter in either case. */
+[[nodiscard]]
 const char *kv_filter_read(struct kv_filter *, struct wire_text body);
 void kv_filter_release(struct kv_filter *);
 

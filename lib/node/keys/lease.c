@@ -58,7 +58,7 @@ struct lease *lease_named(const struct kv *kv, const struct wire_value *name)
 	char text[KV_LEASE_BYTES_MAX + 1];
 
 	if (!wire_string(name, text, KV_LEASE_BYTES_MAX))
-		return NULL;
+		return nullptr;
 	return lease_find(kv, (struct wire_text){ .p = text, .len = strlen(text) });
 }
 
@@ -193,7 +193,7 @@ static void delete_bound(struct kv *kv, uint64_t index, const struct lease *leas
 /* Stores the lease's name in the lock's key, which makes the lease the holder. */
 static struct record *put_holder(struct kv *kv, uint64_t index, const struct key *key, struct record *r, const struct lease *lease)
 {
-	struct buf name = { 0 };
+	struct buf name = {};
 
 	wire_put_string(&name, lease->name, lease->name_len);
 	r = state_put(kv, index, key, r, (struct value){ .head = { .p = name.at, .len = name.len } });
@@ -286,7 +286,7 @@ static void answer_lease(const struct lease *lease, struct buf *answer)
 
 static bool is_same(const struct lease *lease, const struct request *q)
 {
-	struct wire_text key = lease->lock ? record_key(lease->lock->record) : (struct wire_text){ 0 };
+	struct wire_text key = lease->lock ? record_key(lease->lock->record) : (struct wire_text){};
 
 	return lease->ttl_ms == q->ttl_ms && key.len == q->key.len && (!key.len || !memcmp(key.p, q->key.p, key.len));
 }
@@ -305,7 +305,7 @@ void lease_apply(struct kv *kv, uint64_t index, const struct request *q, struct 
 	struct wire_text name = { .p = q->lease, .len = strlen(q->lease) };
 	struct key key = { .text = q->key, .hash = q->hash };
 	struct lease *lease = lease_find(kv, name);
-	struct record *r = key.text.p ? records_find(&kv->records, &key) : NULL;
+	struct record *r = key.text.p ? records_find(&kv->records, &key) : nullptr;
 
 	if (names_id(kv, q) && !lease_has_id(lease, &q->lease_id)) {
 		answer_error(answer, WIRE_NO_KEY, ANSWER_NO_LEASE);
@@ -330,7 +330,7 @@ void lease_apply(struct kv *kv, uint64_t index, const struct request *q, struct 
 	} else {
 		lease = lease_new(kv, name, q->ttl_ms, index);
 		if (key.text.p && !r)
-			r = put_holder(kv, index, &key, NULL, lease);
+			r = put_holder(kv, index, &key, nullptr, lease);
 		if (r)
 			(void)lease_join(kv, lease, key.hash, r);       /* cannot fail: this lease is the newest */
 	}

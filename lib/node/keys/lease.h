@@ -20,7 +20,7 @@ struct lock {
 	struct record *record;
 	uint64_t hash;                          /* of its key */
 	struct lease *holder, *last;            /* the head and the tail of the queue */
-	struct lock_line *line;                 /* the newest that a running snapshot has yet to write, or NULL */
+	struct lock_line *line;                 /* the newest that a running snapshot has yet to write, or nullptr */
 };
 
 /* A key bound to a lease.  Any change of the key ends the binding, so only shrink.c updates the record pointer. */
@@ -33,7 +33,7 @@ struct bound {
 
 struct lease {
 	struct lease *older, *newer;
-	struct lock *lock;                      /* the lock that it holds or waits for, or NULL */
+	struct lock *lock;                      /* the lock that it holds or waits for, or nullptr */
 	struct lease *ahead, *behind;           /* in the queue */
 	struct bound *bound;
 	struct share *share;
@@ -67,14 +67,14 @@ struct leases {
 	uint64_t report_ns;                     /* when the next `elapsed` entry is due */
 	bool uncounted;                         /* a hold is not idle, so the log does not count its time */
 	uint64_t takeover_ns;                   /* the earliest time for a takeover that makes it idle */
-	struct lease *search;                   /* the next lease to check for expiry; NULL: no search is running */
+	struct lease *search;                   /* the next lease to check for expiry; nullptr: no search is running */
 };
 
 void leases_init(struct leases *, const uint8_t seed[16]);
 void leases_release(struct leases *);
 
 struct lease *lease_find(const struct kv *, struct wire_text name);
-/* The same by a JSON value.  NULL also if the value is not a name. */
+/* The same by a JSON value.  nullptr also if the value is not a name. */
 struct lease *lease_named(const struct kv *, const struct wire_value *name);
 /* Whether the lease exists and has the id of a request's `lease_id` field.  An absent field matches any lease. */
 bool lease_has_id(const struct lease *, const struct wire_value *id);
@@ -139,7 +139,7 @@ void lock_lines_release(struct lock_lines *);
 
 /* A snapshot line: a lease or, with `lock`, its place in a queue.  If it is invalid, lease_load changes nothing. */
 struct lease_line { struct wire_value lease, ttl, index, last, lock, token, idle, counted; };
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool lease_load(struct kv *, const struct lease_line *, uint64_t *newest);
 
 #endif

@@ -3,7 +3,7 @@
 
 static const char *parse_name(char *out, const struct wire_value *name)
 {
-	return wire_string(name, out, KV_LEASE_BYTES_MAX) && *out ? NULL : "'lease' must be a string of 1 to 64 bytes";
+	return wire_string(name, out, KV_LEASE_BYTES_MAX) && *out ? nullptr : "'lease' must be a string of 1 to 64 bytes";
 }
 
 const char *request_keep(struct wire_text body, char *name, struct wire_walk *names)
@@ -21,7 +21,7 @@ const char *request_keep(struct wire_text body, char *name, struct wire_walk *na
 		if (parse_name(name, &one))
 			return "each element of 'leases' must be a string of 1 to 64 bytes";
 	*name = '\0';
-	return NULL;
+	return nullptr;
 }
 
 static const char *parse_named_lease(struct request *q, const struct request_source *source)
@@ -46,7 +46,7 @@ static const char *parse_lease(struct request *q, const struct request_source *s
 		return "'ttl' must be an integer from 100 to 86400000 (milliseconds)";
 	request_find_fields(source, WIRE_NAMES("lock", "new"), field);
 	q->create = wire_true(&field[NEW]);
-	return field[LOCK].kind == WIRE_ABSENT ? NULL : request_parse_key_field(q, &field[LOCK]);
+	return field[LOCK].kind == WIRE_ABSENT ? nullptr : request_parse_key_field(q, &field[LOCK]);
 }
 
 /* What kv_lease_over makes, or `{"type":"expire"}`. */
@@ -59,7 +59,7 @@ static const char *parse_expire(struct request *q, const struct request_source *
 	q->index = q->since = 0;
 	request_find_fields(source, WIRE_NAMES("lease", "since"), field);
 	if (field[LEASE].kind == WIRE_ABSENT)
-		return NULL;
+		return nullptr;
 	if (!wire_u64(&source->field[FIELD_INDEX], &q->index) || !wire_u64(&field[SINCE], &q->since))
 		return "'index' and 'since' must be non-negative integers";
 	return parse_name(q->lease, &field[LEASE]);

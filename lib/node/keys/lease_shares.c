@@ -45,13 +45,13 @@ struct kv_lease_shortage kv_lease_shortage(const struct kv *kv)
 {
 	const struct shares *shares = &kv->leases.shares;
 	const struct share *largest = shares_largest(shares, SHARE_COUNT);
-	struct kv_lease_shortage shortage = { 0 };
+	struct kv_lease_shortage shortage = {};
 
 	if (has_room(kv, largest))
 		return shortage;
 	for (size_t i = 0; i < shares->count; i++)
 		shortage.clients += !has_room(kv, shares_at(shares, i));
-	shortage.refuses_all = !has_room(kv, NULL);
+	shortage.refuses_all = !has_room(kv, nullptr);
 	shortage.refuses_unnamed = !has_room(kv, shares_find(shares, CLIENT_UNNAMED));
 	shortage.largest_leases = held_by(largest);
 	return shortage;

@@ -20,7 +20,7 @@
 #include <assert.h>
 
 struct lock_line {
-	struct lock *lock;              /* NULL: it has ended */
+	struct lock *lock;              /* nullptr: it has ended */
 	struct lock_line *previous;     /* of the same lock */
 	struct wire_text name;          /* of a lock that has ended */
 	char *copy;                     /* that name's memory, in the lock's last line */
@@ -87,7 +87,7 @@ void locks_before_end(struct lock_lines *all, const struct lock *lock)
 	name.p = memcpy(lock->line->copy, name.p, name.len);
 	all->copied_bytes += name.len;
 	for (struct lock_line *line = lock->line; line; line = line->previous) {
-		line->lock = NULL;
+		line->lock = nullptr;
 		line->name = name;
 	}
 }
@@ -97,7 +97,7 @@ static void finish_lock_line(struct lock_lines *all)
 	struct lock_line *line = &all->at[all->written++];
 
 	if (line->lock && line->lock->line == line)
-		line->lock->line = NULL;
+		line->lock->line = nullptr;
 	if (line->copy)
 		all->copied_bytes -= line->name.len;
 	free(line->copy);
@@ -132,7 +132,7 @@ void lock_lines_release(struct lock_lines *all)
 static bool load_lock(struct kv *kv, const struct lease_line *line, struct lease *lease, uint64_t *token)
 {
 	struct wire_text text = line->lock.json;
-	struct buf value = { 0 };
+	struct buf value = {};
 	struct record *r;
 	struct key key;
 	bool good;

@@ -67,7 +67,7 @@ void kv_leases_begin(struct kv *kv, uint64_t now_ns)
 	struct leases *leases = &kv->leases;
 
 	leases->is_timing = true;
-	leases->search = NULL;
+	leases->search = nullptr;
 	leases->soonest_ns = UINT64_MAX;
 	leases->begun_ns = now_ns;
 	leases->begun_since = leases->since;
@@ -84,26 +84,26 @@ void kv_leases_end(struct kv *kv)
 /* --- Keep --- */
 
 struct keep {
-	const char *fault;                      /* NULL, or why it is malformed */
+	const char *fault;                      /* nullptr, or why it is malformed */
 	bool many, has_ids, started;
 	struct wire_text needs;
 	struct wire_walk names, ids;            /* used if `many` */
 	struct wire_value name, id;             /* of the current lease */
-	struct lease *lease;                    /* NULL: it has ended */
+	struct lease *lease;                    /* nullptr: it has ended */
 };
 
 static struct keep keep_read(struct wire_text body)
 {
 	char name[KV_LEASE_BYTES_MAX + 1];
 	struct wire_value field[4];
-	struct keep k = { 0 };
+	struct keep k = {};
 
 	wire_body(WIRE_NAMES("lease", "lease_id", "lease_ids", "needs"), body, field);
 	k.fault = request_keep(body, name, &k.names);
 	k.many = !k.fault && !*name;
 	k.name = field[0];
 	k.id = field[1];
-	k.needs = field[3].kind == WIRE_ABSENT ? (struct wire_text){ 0 } : field[3].json;
+	k.needs = field[3].kind == WIRE_ABSENT ? (struct wire_text){} : field[3].json;
 	k.has_ids = k.many && field[2].kind != WIRE_ABSENT;
 	if (k.has_ids && !wire_walk_init(&k.ids, field[2].json))
 		k.fault = "'lease_ids' must be an array";
@@ -118,7 +118,7 @@ static bool keep_next(const struct kv *kv, struct keep *k)
 	k->started = true;
 	k->lease = lease_named(kv, &k->name);
 	if ((k->has_ids && !wire_walk_next(&k->ids, &k->id)) || !lease_has_id(k->lease, &k->id))
-		k->lease = NULL;
+		k->lease = nullptr;
 	return true;
 }
 

@@ -15,7 +15,7 @@ const char *list_parse(struct request *q, const struct request_source *source)
 	/* A request with a session is logged, and older nodes know only strings. */
 	if (!canon_stem(&field[PREFIX], &q->prefix, &q->scratch[0]) || (q->seq && field[PREFIX].kind == WIRE_OTHER))
 		return "'prefix' must be a string";
-	q->after = (struct wire_text){ 0 };
+	q->after = (struct wire_text){};
 	if (field[AFTER].kind != WIRE_ABSENT)
 		q->after = canon(field[AFTER].json, &q->scratch[1]);
 	q->limit = KV_LIST_LIMIT;
@@ -23,7 +23,7 @@ const char *list_parse(struct request *q, const struct request_source *source)
 		return "'limit' must be a positive integer of at most 2^53";
 	if (q->limit > KV_LIST_LIMIT_MAX)
 		q->limit = KV_LIST_LIMIT_MAX;
-	return NULL;
+	return nullptr;
 }
 
 /* To the first key that is to be listed, if there is one. */

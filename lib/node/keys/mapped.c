@@ -27,7 +27,7 @@ void *mapped_alloc(size_t bytes)
 	struct header *header = MAP_FAILED;
 
 	if (mappings < MAPPINGS_MAX)
-		header = mmap(NULL, total, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+		header = mmap(nullptr, total, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (header == MAP_FAILED) {
 		header = must_malloc(total);
 		header->mapped_bytes = 0;

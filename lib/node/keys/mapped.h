@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 /* The object is aligned to 16 bytes.  The process exits if memory runs out.  Only one thread may call these functions. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 void *mapped_alloc(size_t bytes);
 void mapped_free(void *object);
 

@@ -24,7 +24,7 @@ static inline bool mark_parse(struct wire_text entry, struct mark *mark)
 {
 	struct wire_walk w = { entry.p, entry.p + entry.len };
 
-	*mark = (struct mark){ 0 };
+	*mark = (struct mark){};
 	if (!WIRE_TAKE(&w, MARK_BEGIN) || !wire_take_u64(&w, &mark->version))
 		return false;
 	if (WIRE_TAKE(&w, "]"))

@@ -18,7 +18,7 @@ struct mget {
 	size_t group_count;
 };
 
-/* Returns NULL, or the text for error 12. */
+/* Returns nullptr, or the text for error 12. */
 static const char *parse_group(struct mget *m)
 {
 	struct wire_value key;
@@ -38,7 +38,7 @@ static const char *parse_group(struct mget *m)
 			return fault;
 		m->group[m->group_count] = key_make(m->records, canonical);
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* Appends each result and a comma.  Returns false if the values are too long. */
@@ -95,7 +95,7 @@ static const char *parse_mget(struct request *q, const struct request_source *so
 	if (keys.kind == WIRE_ABSENT)
 		return "'keys' is missing";
 	q->keys = keys.json;
-	return *keys.json.p == '[' ? NULL : "'keys' must be an array";
+	return *keys.json.p == '[' ? nullptr : "'keys' must be an array";
 }
 
 static void mget_answer(const struct kv *kv, const struct request *q, struct buf *answer)

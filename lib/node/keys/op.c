@@ -26,7 +26,7 @@ static const char *parse_ttl(struct op *op, const struct wire_value *value)
 		op->number = TTL_KEEP;
 	else
 		return "'ttl' in 'txn' needs " REQUEST_TTL_RANGE ", \"keep\" or null";
-	return NULL;
+	return nullptr;
 }
 
 static const char *take_value(struct op *op, const struct wire_value *value)
@@ -35,17 +35,17 @@ static const char *take_value(struct op *op, const struct wire_value *value)
 
 	switch (op->kind) {
 	case OP_READ:
-		return wire_null(value) ? NULL : "the value of a read in 'txn' must be null";
+		return wire_null(value) ? nullptr : "the value of a read in 'txn' must be null";
 	case OP_ADD:
-		return wire_i64(value, &op->number) ? NULL : "'add' in 'txn' needs an integer from -2^53 to 2^53";
+		return wire_i64(value, &op->number) ? nullptr : "'add' in 'txn' needs an integer from -2^53 to 2^53";
 	case OP_BIND:
-		return wire_string(value, name, KV_LEASE_BYTES_MAX) && *name ? NULL :
+		return wire_string(value, name, KV_LEASE_BYTES_MAX) && *name ? nullptr :
 		       "'bind' in 'txn' needs a lease name, a string of 1 to 64 bytes";
 	case OP_UNCHANGED:
-		return wire_i64(value, &op->number) && op->number >= 0 ? NULL :
+		return wire_i64(value, &op->number) && op->number >= 0 ? nullptr :
 		       "'unchanged' in 'txn' needs an index, a non-negative integer";
 	case OP_ABSENT:
-		return wire_i64(value, &op->number) && op->number >= 0 ? NULL :
+		return wire_i64(value, &op->number) && op->number >= 0 ? nullptr :
 		       "'absent' in 'txn' needs an index, a non-negative integer";
 	case OP_TTL:
 		return parse_ttl(op, value);
@@ -75,12 +75,12 @@ static const char *take(struct op *op, const struct wire_value *element, size_t 
 {
 	bool known = elements && op_kind_of(&element[0], &op->kind);
 
-	op->value = (struct wire_text){ 0 };
+	op->value = (struct wire_text){};
 	if (known && takes_only_key(op->kind)) {
 		if (elements != 2)
 			return "'d', 'get' and 'missing' in 'txn' take exactly one argument, the key";
 		op->key = element[1].json;
-		return NULL;
+		return nullptr;
 	}
 	if (elements != (known && op->kind == OP_SESSION ? 4 : 3))
 		return "'txn' has an operation with the wrong number of elements";
@@ -94,13 +94,13 @@ static const char *take(struct op *op, const struct wire_value *element, size_t 
 	return take_value(op, &element[2]);
 }
 
-/* Parses any operation at s->p, and advances past it.  Returns NULL, or the text for error 12. */
+/* Parses any operation at s->p, and advances past it.  Returns nullptr, or the text for error 12. */
 static const char *parse_general(struct skip *s, struct op *op)
 {
 	struct wire_value element[ELEMENTS_MAX];
 	size_t elements = wire_walk_tuple(&(struct wire_walk){ s->p, s->end }, &op->json, element, ELEMENTS_MAX);
 	const char *fault = take(op, element, elements);
-	struct buf scratch = { 0 };
+	struct buf scratch = {};
 
 	if (fault)
 		return fault;
@@ -156,7 +156,7 @@ static bool parse_compact(struct skip *from, struct op *op)
 		return false;
 	op->key = key.json;
 	op->is_key_canonical = true;
-	op->value = (struct wire_text){ 0 };
+	op->value = (struct wire_text){};
 	if (!takes_only_key(op->kind)) {
 		if (*s.p++ != ',' || !skip_value(&s, &value))
 			return false;
@@ -178,11 +178,11 @@ const char *op_list_parse(struct op_list *list, struct wire_walk *walk)
 	struct skip s = { .start = walk->p, .end = walk->end, .p = walk->p, .checked = true };
 
 	*list = spare;
-	spare = (struct op_list){ 0 };
+	spare = (struct op_list){};
 	if (*s.p != '[')
 		return "'txn' must be an array";
 	for (bool more = skip_open(&s, '['); more; more = skip_comma(&s)) {
-		const char *fault = NULL;
+		const char *fault = nullptr;
 
 		if (list->count == KV_TXN_OPS_MAX)
 			return "'txn' has more than 100000 operations";
@@ -198,7 +198,7 @@ const char *op_list_parse(struct op_list *list, struct wire_walk *walk)
 	}
 	assert(*s.p == ']');
 	walk->p = s.p + 1;
-	return NULL;
+	return nullptr;
 }
 
 void op_list_release(struct op_list *list)
@@ -209,5 +209,5 @@ void op_list_release(struct op_list *list)
 	} else {
 		free(list->at);
 	}
-	*list = (struct op_list){ 0 };
+	*list = (struct op_list){};
 }

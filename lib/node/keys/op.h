@@ -33,7 +33,7 @@ struct op_list {
 };
 
 /*
- * Parses the array at the cursor, which is in validated JSON, and advances past it.  Returns NULL, or the text for
+ * Parses the array at the cursor, which is in validated JSON, and advances past it.  Returns nullptr, or the text for
  * error 12.  The list must be released in either case.  Only one thread may use lists.
  */
 const char *op_list_parse(struct op_list *, struct wire_walk *);

@@ -94,7 +94,7 @@ static void *align_down(void *address, size_t alignment)
 static char *map_region(void)
 {
 	size_t bytes = 2 * (size_t)REGION_BYTES;
-	char *start = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	char *start = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	char *region, *end;
 
 	if (start == MAP_FAILED)
@@ -194,7 +194,7 @@ void pool_release(struct pool *pool)
 		release_region(&pool->regions.at[i]);
 	free(pool->regions.at);
 	free((void *)pool->vacant.at);
-	*pool = (struct pool){ 0 };
+	*pool = (struct pool){};
 }
 
 /* --- Slabs --- */
@@ -423,7 +423,7 @@ static void choose_sparse(struct pool *pool, size_t class)
 {
 	size_t capacity = capacity_of(pool->class[class].object_bytes), tolerated_places = pool->class[class].objects / 3;
 	struct linked_list *partial = &pool->partial[class];
-	struct linked_list by_fill[FILL_LEVELS] = { { 0 } };
+	struct linked_list by_fill[FILL_LEVELS] = {};
 	size_t free_places = 0;
 	struct slab *slab;
 

@@ -53,7 +53,7 @@ void pool_release(struct pool *);
 
 /* The usable size of an object that is allocated with this size. */
 size_t pool_usable_bytes(size_t bytes);
-__attribute__((warn_unused_result))
+[[nodiscard]]
 void *pool_alloc(struct pool *, size_t bytes);
 /* `bytes` is the allocated or the usable size, here and in pool_move. */
 void pool_free(struct pool *, void *object, size_t bytes);
@@ -77,7 +77,7 @@ bool pool_is_fragmented(const struct pool *);
 /* Chooses the sparsest slabs whose objects fit into the gaps of the others, so that the pool hardly grows meanwhile. */
 void pool_begin_evacuation(struct pool *);
 /* Returns the object's address, which is a new one if its slab is being evacuated. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 void *pool_move(struct pool *, void *object, size_t bytes);
 /* The slabs that still have objects return to normal use. */
 void pool_end_evacuation(struct pool *);

@@ -56,7 +56,7 @@ void session_share_leave(struct sessions *, struct session *);
 /* Call after the session has moved in the list of all sessions. */
 void session_share_reorder(struct session *);
 /*
- * The oldest session that is not busy of the client with the most sessions, or NULL.  The client of `new_id`, which may be NULL,
+ * The oldest session that is not busy of the client with the most sessions, or nullptr.  The client of `new_id`, which may be nullptr,
  * wins a tie.  The table must have a share.
  */
 struct session *sessions_oldest_of_largest(const struct sessions *, const char *new_id);
@@ -66,7 +66,7 @@ bool session_is_stale_in_share(const struct sessions *, const char *id, uint64_t
 /* The stamp up to which a request of any client may have been forgotten. */
 uint64_t sessions_greatest_forgotten(const struct sessions *);
 void sessions_write_shares(const struct sessions *, struct buf *lines);
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool sessions_load_share(struct sessions *, const struct wire_value *client, uint64_t forgotten);
 
 #endif

@@ -4,7 +4,7 @@
 /* Removes the least recently used session: in version 6, that of the largest share.  False: none may be removed. */
 static bool evict(struct sessions *sessions, const char *new_id)
 {
-	struct session *s = sessions->shares.count ? sessions_oldest_of_largest(sessions, new_id) : NULL;
+	struct session *s = sessions->shares.count ? sessions_oldest_of_largest(sessions, new_id) : nullptr;
 
 	if (!s)
 		s = sessions->oldest;
@@ -49,7 +49,7 @@ void sessions_keep_limits(struct sessions *sessions)
 		drop_answers(sessions, KV_ANSWER_SMALL_BYTES, goal);
 		drop_answers(sessions, 0, goal);
 	}
-	while ((sessions->kept_bytes > KV_ANSWERS_BYTES_MAX || sessions->count > KV_SESSIONS_MAX) && evict(sessions, NULL))
+	while ((sessions->kept_bytes > KV_ANSWERS_BYTES_MAX || sessions->count > KV_SESSIONS_MAX) && evict(sessions, nullptr))
 		;
 }
 

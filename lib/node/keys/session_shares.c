@@ -51,7 +51,7 @@ void session_share_leave(struct sessions *sessions, struct session *s)
 {
 	struct share *share = s->share;
 
-	s->share = NULL;
+	s->share = nullptr;
 	linked_queue_remove(&share->sessions, &s->of_share);
 	shares_add(&sessions->shares, share, SHARE_COUNT, -1);
 	shares_add(&sessions->shares, share, SHARE_GUARDED, -s->guarded);
@@ -75,7 +75,7 @@ void sessions_divide(struct sessions *sessions)
 struct session *sessions_oldest_of_largest(const struct sessions *sessions, const char *new_id)
 {
 	const struct share *share = shares_largest(&sessions->shares, SHARE_COUNT);
-	const struct share *own = new_id ? shares_find(&sessions->shares, client_id_of(wire_text_of(new_id))) : NULL;
+	const struct share *own = new_id ? shares_find(&sessions->shares, client_id_of(wire_text_of(new_id))) : nullptr;
 	struct session *s;
 
 	if (own && own->amount[SHARE_COUNT] == share->amount[SHARE_COUNT])

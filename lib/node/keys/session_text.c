@@ -38,7 +38,7 @@ static void put_dropped(const struct session *s, size_t place, struct buf *b)
 	buf_putc(b, s->word[place] == WORD_TOO_LONG ? '0' : '1');
 }
 
-/* Returns the fields of a stored reply, or a NULL pointer if the value is not one. */
+/* Returns the fields of a stored reply, or a null pointer if the value is not one. */
 static struct wire_text reply_fields(const struct sessions *sessions, const struct wire_value *answer)
 {
 	if (sessions->guards && wire_text_is(answer->json, "0"))
@@ -46,7 +46,7 @@ static struct wire_text reply_fields(const struct sessions *sessions, const stru
 	if (sessions->guards && wire_text_is(answer->json, "1"))
 		return wire_text_of(SESSION_DONE);
 	if (*answer->json.p != '{')
-		return (struct wire_text){ 0 };
+		return (struct wire_text){};
 	return (struct wire_text){ .p = answer->json.p + 1, .len = answer->json.len - 2 };
 }
 
@@ -122,7 +122,7 @@ const char *session_answers_fault(uint64_t seq, struct wire_text answers)
 	for (; wire_walk_next(&walk, &answer); number++)
 		if (!wire_null(&answer) && !is_answer(&answer))
 			return "'session' in 'txn' has an element that is neither a reply nor null";
-	return number == seq + 1 ? NULL :
+	return number == seq + 1 ? nullptr :
 	       "'session' in 'txn' must list the last 16 replies, or all replies if there are fewer";
 }
 

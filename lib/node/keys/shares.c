@@ -47,7 +47,7 @@ static uint64_t hash_client(struct wire_text client)
 {
 	unsigned char hash[crypto_generichash_blake2b_BYTES];
 
-	crypto_generichash_blake2b(hash, sizeof(hash), (const unsigned char *)client.p, client.len, NULL, 0);
+	crypto_generichash_blake2b(hash, sizeof(hash), (const unsigned char *)client.p, client.len, nullptr, 0);
 	return id_of_hash(hash);
 }
 
@@ -83,7 +83,7 @@ uint64_t client_id_of(struct wire_text name)
 		return CLIENT_UNNAMED;
 	if (prefix.p[prefix.len - 1] == '/')
 		return hash_client_cached((struct wire_text){ prefix.p + 1, prefix.len - 2 });
-	sodium_hex2bin(hash, sizeof(hash), prefix.p + 1, HASH_DIGITS, NULL, NULL, NULL);
+	sodium_hex2bin(hash, sizeof(hash), prefix.p + 1, HASH_DIGITS, nullptr, nullptr, nullptr);
 	return id_of_hash(hash);
 }
 
@@ -148,7 +148,7 @@ void shares_add(struct shares *shares, struct share *share, enum share_measure m
 
 void shares_init(struct shares *shares, const uint8_t seed[16])
 {
-	*shares = (struct shares){ 0 };
+	*shares = (struct shares){};
 	memcpy(shares->seed, seed, sizeof(shares->seed));
 	table_init(&shares->table);
 }

@@ -54,7 +54,7 @@ bool client_id_is_valid(uint64_t id);
 void shares_init(struct shares *, const uint8_t seed[16]);
 void shares_release(struct shares *);
 
-/* Returns NULL if the client has no share. */
+/* Returns nullptr if the client has no share. */
 struct share *shares_find(const struct shares *, uint64_t client);
 /* Returns the client's share, which is created if necessary. */
 struct share *shares_open(struct shares *, uint64_t client);
@@ -62,10 +62,10 @@ void shares_close(struct shares *, struct share *);
 /* Adds a positive or negative amount. */
 void shares_add(struct shares *, struct share *, enum share_measure, int64_t amount);
 
-/* Returns NULL if there is no share. */
+/* Returns nullptr if there is no share. */
 static inline struct share *shares_largest(const struct shares *shares, enum share_measure measure)
 {
-	return shares->count ? shares->heap[measure][0] : NULL;
+	return shares->count ? shares->heap[measure][0] : nullptr;
 }
 
 /* Iterates over all shares, in an order that may differ between nodes. */

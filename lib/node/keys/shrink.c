@@ -32,8 +32,8 @@ static struct lock *lock_of(const struct kv *kv, const struct record *r)
 static struct record *move_record(struct kv *kv, struct record *r)
 {
 	uint64_t hash = key_make(&kv->records, record_key(r)).hash;
-	struct bound *bound = NULL;
-	struct lock *lock = NULL;
+	struct bound *bound = nullptr;
+	struct lock *lock = nullptr;
 
 	if (r->bound)
 		bound = table_find(&kv->leases.bound, hash, has_record, r);
@@ -53,7 +53,7 @@ static struct record *move_record(struct kv *kv, struct record *r)
 static bool move_records(struct kv *kv)
 {
 	struct buf *last = &kv->shrink.key;
-	struct record *batch[STEP_RECORDS], *r = NULL;
+	struct record *batch[STEP_RECORDS], *r = nullptr;
 	struct tree_walk walk;
 	size_t count = 0, bytes = 0;
 

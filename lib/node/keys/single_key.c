@@ -75,7 +75,7 @@ static const char *parse_cas(struct request *q, const struct request_source *sou
 	q->create = wire_true(create);
 	if (!q->create && (create->kind != WIRE_OTHER || *create->json.p != 'f'))
 		return "'create_if_not_exists' must be true or false";
-	return NULL;
+	return nullptr;
 }
 
 /* --- Applying and reading --- */
@@ -115,7 +115,7 @@ static void write_apply(struct kv *kv, uint64_t index, const struct request *q, 
 
 static void answer_unequal(struct buf *answer, struct wire_text from, struct wire_text found)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	buf_puts(&text, "expected ");
 	answer_shown(&text, from);

@@ -49,7 +49,7 @@ void timers_set_running(struct key_timers *t, struct running_timer timer)
 	assert(t->running_count < UINT32_MAX);
 	MUST_RESERVE(t->running, t->running_room, t->running_count + 1);
 	timer.record->timer = TIMER_RUNNING;
-	heap_put(&by_deadline, NULL, t->running, t->running_count + 1, t->running_count, &timer);
+	heap_put(&by_deadline, nullptr, t->running, t->running_count + 1, t->running_count, &timer);
 	t->running_count++;
 }
 
@@ -73,7 +73,7 @@ void timers_remove(struct key_timers *t, struct record *r)
 		t->pending = shrink(t->pending, &t->pending_room, t->pending_count, sizeof(*t->pending));
 	} else if (r->timer == TIMER_RUNNING) {
 		assert(t->running[r->timer_place].record == r);
-		heap_remove(&by_deadline, NULL, t->running, t->running_count--, r->timer_place);
+		heap_remove(&by_deadline, nullptr, t->running, t->running_count--, r->timer_place);
 		t->running = shrink(t->running, &t->running_room, t->running_count, sizeof(*t->running));
 	}
 	r->timer = TIMER_NONE;

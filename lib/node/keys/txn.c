@@ -76,7 +76,7 @@ static struct key key_of(struct txn *txn, const struct op *op)
 		return key_make(&txn->kv->records, op->key);
 	MUST_RESERVE(txn->rewritten, txn->rewritten_room, txn->rewritten_count + 1);
 	scratch = &txn->rewritten[txn->rewritten_count++];
-	*scratch = (struct buf){ 0 };
+	*scratch = (struct buf){};
 	return key_make(&txn->kv->records, canon(op->key, scratch));
 }
 
@@ -95,10 +95,10 @@ static struct entry *entry_of(struct txn *txn, const struct key *key)
 	e->key = *key;
 	e->record = records_find(&txn->kv->records, &e->key);
 	e->changed = false;
-	e->lease = NULL;
+	e->lease = nullptr;
 	e->ttl = TTL_KEEP;
-	e->head = e->record ? record_value(e->record) : (struct wire_text){ 0 };
-	e->tail = (struct buf){ 0 };
+	e->head = e->record ? record_value(e->record) : (struct wire_text){};
+	e->tail = (struct buf){};
 	return e;
 }
 
@@ -114,7 +114,7 @@ static bool refuse(struct txn *txn, const char *why)
 /* The key of a lock, which only leases change.  Of a thousand operations people have to find the one. */
 static bool refuse_lock(struct txn *txn, const struct op *op)
 {
-	struct buf why = { 0 };
+	struct buf why = {};
 
 	answer_shown(&why, op->json);
 	buf_puts(&why, ": " WIRE_KEY_IS_LOCK);
@@ -271,7 +271,7 @@ static bool is_outlined(struct txn *txn, uint32_t at)
 /* Runs the operation and adds it to the answer; false: the answer says why not. */
 static bool op_run(struct txn *txn, uint32_t at, const struct op *op, const struct key *key)
 {
-	const char *refusal = NULL;
+	const char *refusal = nullptr;
 	struct entry *e, outlined;
 
 	put_separator(txn, op);
@@ -333,7 +333,7 @@ static bool txn_run(struct txn *txn, const struct request *q)
 	txn->fourth = q->version >= 4 && (txn->kv->version >= 4 || !txn->is_logged);
 	txn->is_brief = txn->fourth && q->brief;
 	txn->ops = q->ops.count;
-	txn->session = q->seq ? q->session : NULL;
+	txn->session = q->seq ? q->session : nullptr;
 	answer_constant(txn->answer, "\"type\":\"txn_ok\",\"txn\":[");
 	for (uint32_t first = 0; first < q->ops.count; first += RECORDS_PREFETCH_KEYS)
 		if (!run_group(txn, &q->ops, first))

@@ -9,11 +9,11 @@ enum { NUMBER_BYTES = 24 };
 
 struct entry {
 	struct key key;
-	struct record *record;          /* or NULL */
+	struct record *record;          /* or nullptr */
 	bool changed;
-	struct lease *lease;            /* what it goes with after a change, or NULL */
+	struct lease *lease;            /* what it goes with after a change, or nullptr */
 	int64_t ttl;                    /* after a change: milliseconds, TTL_NONE or TTL_KEEP */
-	struct wire_text head;          /* the value, or its beginning; p NULL: missing */
+	struct wire_text head;          /* the value, or its beginning; p nullptr: missing */
 	struct buf tail;                /* what was appended, and the end of the list; or empty */
 	char number[NUMBER_BYTES];      /* a sum */
 };
@@ -37,7 +37,7 @@ struct txn {
 	uint32_t binds;
 	size_t answers;                 /* bytes that sessions bring */
 	uint64_t known;                 /* the greatest index that its client can have seen */
-	const char *session;            /* of the request; NULL: it has none */
+	const char *session;            /* of the request; nullptr: it has none */
 };
 
 static inline void add_value(struct buf *out, const struct entry *e)
@@ -56,7 +56,7 @@ static inline uint64_t index_of(const struct txn *txn, const struct entry *e)
 /* Evaluates the condition at this position.  If it fails, the answer is replaced with error 22. */
 bool txn_check(struct txn *, uint32_t at, const struct op *, const struct entry *);
 
-/* Changes the entry, but not yet the store.  Returns NULL, or why the transaction is refused. */
+/* Changes the entry, but not yet the store.  Returns nullptr, or why the transaction is refused. */
 const char *txn_change(struct txn *, struct entry *, const struct op *);
 
 #endif

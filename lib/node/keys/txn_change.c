@@ -34,7 +34,7 @@ static const char *append(const struct txn *txn, struct entry *e, const struct o
 		buf_putc(&e->tail, ',');
 	buf_add(&e->tail, op->value.p, op->value.len);
 	buf_putc(&e->tail, ']');
-	return NULL;
+	return nullptr;
 }
 
 static const char *add(struct entry *e, const struct op *op)
@@ -48,7 +48,7 @@ static const char *add(struct entry *e, const struct op *op)
 	if (sum > (int64_t)WIRE_NUMBER_MAX || sum < -(int64_t)WIRE_NUMBER_MAX)
 		return "add to a sum beyond 2^53";
 	set(e, (struct wire_text){ .p = e->number, .len = (size_t)snprintf(e->number, NUMBER_BYTES, "%lld", (long long)sum) });
-	return NULL;
+	return nullptr;
 }
 
 static const char *bind(struct txn *txn, struct entry *e, const struct op *op)
@@ -63,7 +63,7 @@ static const char *bind(struct txn *txn, struct entry *e, const struct op *op)
 	/* Perhaps some of them are bound to it already, or to another: a txn is short beside the limit. */
 	if (e->lease->bound_count + ++txn->binds > KV_LEASE_KEYS_MAX)
 		return KV_LIMIT_TEXT(txn->kv, "too many keys are bound to the lease", "the limit is 10000");
-	return NULL;
+	return nullptr;
 }
 
 /* Unlike other changes, this one leaves the key bound to its lease. */
@@ -77,7 +77,7 @@ static const char *set_ttl(const struct txn *txn, struct entry *e, const struct 
 		e->lease = lease_of(txn->kv, e->record);
 	e->changed = true;
 	e->ttl = op->number;
-	return NULL;
+	return nullptr;
 }
 
 const char *txn_change(struct txn *txn, struct entry *e, const struct op *op)
@@ -85,16 +85,16 @@ const char *txn_change(struct txn *txn, struct entry *e, const struct op *op)
 	if (op->kind == OP_TTL)
 		return set_ttl(txn, e, op);
 	e->changed = true;
-	e->lease = NULL;
+	e->lease = nullptr;
 	switch (op->kind) {
 	case OP_WRITE:
 		set(e, op->value);
 		e->ttl = TTL_NONE;
-		return NULL;
+		return nullptr;
 	case OP_DELETE:
-		set(e, (struct wire_text){ 0 });
+		set(e, (struct wire_text){});
 		e->ttl = TTL_NONE;
-		return NULL;
+		return nullptr;
 	case OP_APPEND:
 		return append(txn, e, op);
 	case OP_ADD:

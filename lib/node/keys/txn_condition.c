@@ -30,7 +30,7 @@ static bool holds(const struct txn *txn, const struct op *op, const struct entry
 /* The answer to a txn whose operation `at` is a condition that does not hold. */
 static void answer_failed(struct txn *txn, uint32_t at, const struct op *op, const struct entry *e, struct wire_text found)
 {
-	struct buf *answer = txn->answer, text = { 0 };
+	struct buf *answer = txn->answer, text = {};
 
 	answer_shown(&text, op->json);
 	if (!found.p && op->kind != OP_ABSENT) {
@@ -64,7 +64,7 @@ static void answer_failed(struct txn *txn, uint32_t at, const struct op *op, con
 bool txn_check(struct txn *txn, uint32_t at, const struct op *op, const struct entry *e)
 {
 	struct wire_text found = e->head;
-	struct buf whole = { 0 };
+	struct buf whole = {};
 	bool good;
 
 	if (e->tail.len) {

@@ -24,7 +24,7 @@ struct counters {
 	uint64_t scrubs, damaged_files, repairs;
 	uint64_t writes, ticks;         /* for lockstep: the dispatched writes, and the lines of the type `tick` */
 	uint64_t rights_checksum, rights_refusals, rights_writers;      /* from the local netfault's last report */
-	json_t *host_report;            /* that whole report, or NULL */
+	json_t *host_report;            /* that whole report, or nullptr */
 	uint64_t strangers;             /* messages from the nodes of another cluster */
 	uint64_t watches_canceled;      /* at the limit of their number or their bytes */
 	struct metrics_latency latency;

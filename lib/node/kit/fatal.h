@@ -5,7 +5,7 @@
 #include "lib/format/log/store.h"
 
 /* Prints the message and exits.  For damaged data, it also prints how to repair the node. */
-__attribute__((format(printf, 2, 3), noreturn))
+[[gnu::format(printf, 2, 3), noreturn]]
 void node_die(enum store_error, const char *fmt, ...);
 
 /* Exits if a call to the store has failed. */

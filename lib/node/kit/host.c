@@ -9,7 +9,7 @@ bool host_receive_report(struct counters *c, const struct wire_line *line)
 	c->rights_refusals = wire_line_number(WIRE_NAMES("refusals"), line);
 	c->rights_writers = wire_line_number(WIRE_NAMES("writers"), line);
 	json_decref(c->host_report);
-	c->host_report = line->deep ? NULL : json_loadb(line->body.p, line->body.len, 0, NULL);
+	c->host_report = line->deep ? nullptr : json_loadb(line->body.p, line->body.len, 0, nullptr);
 	return true;
 }
 

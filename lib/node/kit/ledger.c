@@ -11,7 +11,7 @@ enum { ACCOUNTS = 4096, PROBES = 16, RESERVE_DIVISOR = 4 };
 void ledger_release(struct ledger *ledger)
 {
 	free(ledger->account);
-	*ledger = (struct ledger){ 0 };
+	*ledger = (struct ledger){};
 }
 
 /* --- Accounts --- */

@@ -160,7 +160,7 @@ static bool parse_entry_term(struct wire_text json, struct lineage_term *t)
 /* An entry of the newest term shows that no earlier hole has hidden a later one. */
 void lineage_remains_record(struct lineage_remains *r, struct wire_text json)
 {
-	struct lineage_term *newest = r->list.count ? &r->list.at[r->list.count - 1] : NULL, entry;
+	struct lineage_term *newest = r->list.count ? &r->list.at[r->list.count - 1] : nullptr, entry;
 	struct wire_walk w = { json.p, json.p + json.len };
 	uint64_t index;
 

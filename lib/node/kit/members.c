@@ -8,7 +8,7 @@ const struct member *members_find(const struct members *all, const char *name)
 	for (uint32_t i = 0; i < all->count; i++)
 		if (!strcmp(all->member[i].name, name))
 			return &all->member[i];
-	return NULL;
+	return nullptr;
 }
 
 /* --- Writing --- */
@@ -86,7 +86,7 @@ bool members_read(const json_t *config, struct members *all)
 {
 	const json_t *incarnations = json_object_get(config, "incarnations");
 
-	*all = (struct members){ 0 };
+	*all = (struct members){};
 	if (!read_list(json_object_get(config, "voters"), true, all) || !read_list(json_object_get(config, "learners"), false, all))
 		return false;
 	for (uint32_t i = 0; i < all->count; i++)

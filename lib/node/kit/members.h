@@ -23,7 +23,7 @@ struct members {
 	struct member member[MEMBERS_MAX];
 };
 
-/* Returns NULL if no member has this name. */
+/* Returns nullptr if no member has this name. */
 const struct member *members_find(const struct members *, const char *name);
 
 /* Adds a voter, unless a member has this name.  Returns its position, or MEMBERS_MAX if it does not fit. */

@@ -34,7 +34,7 @@ struct waiting {
 struct queue {
 	struct buf bytes;
 	size_t count;
-	struct ledger *ledger;          /* may be shared with other queues; NULL: none */
+	struct ledger *ledger;          /* may be shared with other queues; nullptr: none */
 	uint64_t popped;                /* the position of the front */
 	uint64_t examined;              /* a position; the requests before it are done or postponed */
 	uint64_t latest_ns;             /* no deadline is later */
@@ -56,11 +56,11 @@ static inline uint16_t origin_account(const struct origin *o, struct ledger *led
 }
 
 void queue_push(struct queue *, uint64_t key, const struct origin *, struct wire_text body);
-/* The first request, which stays queued until queue_pop, and the next one.  NULL at the end of the queue. */
+/* The first request, which stays queued until queue_pop, and the next one.  nullptr at the end of the queue. */
 struct waiting *queue_front(const struct queue *);
 struct waiting *queue_next(const struct queue *, struct waiting *);
 /*
- * Returns the first request that has this key and is not done, or NULL, in amortized logarithmic time.  The keys must not
+ * Returns the first request that has this key and is not done, or nullptr, in amortized logarithmic time.  The keys must not
  * decrease, except that the last ones may still be 0.
  */
 struct waiting *queue_find(struct queue *, uint64_t key);
@@ -79,9 +79,9 @@ void queue_shrink(struct queue *, size_t keep);
 /* Leaves an empty queue with the same ledger. */
 void queue_release(struct queue *);
 
-/* The position of a request.  For NULL, the position of the next one to be pushed. */
+/* The position of a request.  For nullptr, the position of the next one to be pushed. */
 uint64_t queue_position(const struct queue *, const struct waiting *);
-/* The request at a position, or NULL if that was popped or is the end of the queue. */
+/* The request at a position, or nullptr if that was popped or is the end of the queue. */
 struct waiting *queue_at(const struct queue *, uint64_t position);
 /* Removes the request at a position and all later ones. */
 void queue_truncate(struct queue *, uint64_t position);
@@ -92,7 +92,7 @@ static inline struct origin waiting_origin(const struct waiting *w)
 
 	return (struct origin){
 		.src = { p, w->src_len },
-		.msg_id = { w->msg_id_len ? p + w->src_len : NULL, w->msg_id_len },
+		.msg_id = { w->msg_id_len ? p + w->src_len : nullptr, w->msg_id_len },
 		.forward = w->forward, .process = w->process, .deadline_ns = w->deadline_ns, .sent = w->sent,
 		.admin = w->admin, .keep = w->keep, .arrival = w->arrival, .postponed_ns = w->postponed_ns,
 		.version = w->version, .account = w->account,

@@ -38,6 +38,6 @@ bool queue_senders_has(struct queue_senders *s, const struct queue *q, struct wi
 
 		buf_add(&s->requests, &request, sizeof(request));
 	}
-	s->end = queue_position(q, NULL);
+	s->end = queue_position(q, nullptr);
 	return trie_find(&s->names, src);
 }

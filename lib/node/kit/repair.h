@@ -12,7 +12,7 @@
 
 #include <jansson.h>
 
-/* Remembers the node's data directory. NULL: the node has none, or it needs no repair. */
+/* Remembers the node's data directory. nullptr: the node has none, or it needs no repair. */
 void repair_set_directory(const char *dir);
 bool repair_has_directory(void);
 
@@ -20,19 +20,19 @@ bool repair_has_directory(void);
 json_t *repair_json(const char *finding);
 
 /* Prints `damage`, then how to repair the node from its peers or to salvage the cluster, and exits. */
-__attribute__((noreturn))
+[[noreturn]]
 void repair_die(enum exit_status, const char *damage);
 /* The same for damage that was found before an earlier repair was complete.  The status is 3. */
-__attribute__((noreturn))
+[[noreturn]]
 void repair_die_rejoining(const char *damage);
 /* Appends the commands that keep or give up the data of a node that has refused its leader, and a zero byte. */
 void repair_put_rejoin_choice(struct buf *);
 /* The directory of a running node was deleted or replaced. */
-__attribute__((noreturn))
+[[noreturn]]
 void repair_die_displaced(enum exit_status, const char *id, const char *finding);
 
 /* Prints `finding`, then the commands that keep the data of either side, and exits with status 3. */
-__attribute__((noreturn))
+[[noreturn]]
 void repair_die_diverged(const char *id, const char *finding);
 
 #endif

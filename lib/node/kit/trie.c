@@ -43,15 +43,15 @@ static char *child_bytes(const struct trie_node *node)
 	return (char *)(node->child + node->children);
 }
 
-/* Returns the pointer to the child on the way to `text`, or NULL. */
+/* Returns the pointer to the child on the way to `text`, or nullptr. */
 static struct trie_node **child_toward(const struct trie_node *node, struct wire_text text)
 {
 	const char *byte;
 
 	if (!node->children || text.len <= node->len)
-		return NULL;
+		return nullptr;
 	byte = memchr(child_bytes(node), text.p[node->len], node->children);
-	return byte ? &node->child[byte - child_bytes(node)] : NULL;
+	return byte ? &node->child[byte - child_bytes(node)] : nullptr;
 }
 
 static void add_child(struct trie_memory *memory, struct trie_node *node, struct trie_node *child)
@@ -79,7 +79,7 @@ static void remove_child(struct trie_memory *memory, struct trie_node *node, str
 		node->child = must_realloc(node->child, count * CHILD_BYTES);
 	} else {
 		free(node->child);
-		node->child = NULL;
+		node->child = nullptr;
 	}
 }
 
@@ -137,7 +137,7 @@ static void bypass_if_unused(struct trie_memory *memory, struct trie_node **plac
 
 void trie_drop(struct trie *trie, struct trie_memory *memory, struct trie_node *node)
 {
-	struct trie_node **place = &trie->root, **parent = NULL;
+	struct trie_node **place = &trie->root, **parent = nullptr;
 
 	assert(node->references);
 	if (--node->references)
@@ -152,7 +152,7 @@ void trie_drop(struct trie *trie, struct trie_memory *memory, struct trie_node *
 		return;
 	}
 	free_node(memory, node);
-	*place = NULL;
+	*place = nullptr;
 	if (parent) {
 		remove_child(memory, *parent, place);
 		bypass_if_unused(memory, parent);
@@ -165,10 +165,10 @@ static struct trie_node *next_toward(const struct trie_node *node, struct wire_t
 {
 	struct trie_node **child = child_toward(node, text);
 
-	return child ? *child : NULL;
+	return child ? *child : nullptr;
 }
 
-/* The highest node whose string starts with the prefix, or NULL. */
+/* The highest node whose string starts with the prefix, or nullptr. */
 static struct trie_node *find_subtree(const struct trie *trie, struct wire_text prefix)
 {
 	struct trie_node *node = trie->root;
@@ -181,14 +181,14 @@ static struct trie_node *find_subtree(const struct trie *trie, struct wire_text 
 		if (shared < node->len)
 			break;
 	}
-	return NULL;
+	return nullptr;
 }
 
 struct trie_node *trie_find(const struct trie *trie, struct wire_text text)
 {
 	struct trie_node *node = find_subtree(trie, text);
 
-	return node && node->len == text.len && node->references ? node : NULL;
+	return node && node->len == text.len && node->references ? node : nullptr;
 }
 
 struct trie_node *trie_find_any(const struct trie *trie, struct wire_text prefix)
@@ -212,5 +212,5 @@ struct trie_node *trie_next_prefix(const struct trie *trie, const struct trie_no
 		if (node->references)
 			return node;
 	}
-	return NULL;
+	return nullptr;
 }

@@ -42,11 +42,11 @@ struct trie_node *trie_hold(struct trie *, struct trie_memory *, struct wire_tex
 /* Removes a reference.  Before the last one, the caller must make the item all zero again. */
 void trie_drop(struct trie *, struct trie_memory *, struct trie_node *);
 
-/* The node of the string, or NULL. */
+/* The node of the string, or nullptr. */
 struct trie_node *trie_find(const struct trie *, struct wire_text);
-/* The node of some string that starts with this prefix, or NULL. */
+/* The node of some string that starts with this prefix, or nullptr. */
 struct trie_node *trie_find_any(const struct trie *, struct wire_text prefix);
-/* Yields the strings with which `text` starts, the shortest first, and then NULL.  Pass NULL as the first `previous`. */
+/* Yields the strings with which `text` starts, the shortest first, and then nullptr.  Pass nullptr as the first `previous`. */
 struct trie_node *trie_next_prefix(const struct trie *, const struct trie_node *previous, struct wire_text text);
 
 static inline struct wire_text trie_text(const struct trie_node *node)

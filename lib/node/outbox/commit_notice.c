@@ -39,7 +39,7 @@ struct wire_text commit_notice_next(struct commit_notice *n, uint64_t now_ns)
 	struct wire_text fields = { n->fields.at, n->fields.len };
 
 	if (!n->is_hurried && now_ns < n->expires_ns)
-		return (struct wire_text){ 0 };
+		return (struct wire_text){};
 	n->fields.len = 0;
 	return fields;
 }

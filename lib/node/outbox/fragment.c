@@ -7,7 +7,7 @@
 #include "lib/node/outbox/fragment.h"
 #include "lib/base/json/text.h"
 
-typedef unsigned char bytes16 __attribute__((vector_size(16)));
+typedef unsigned char bytes16 [[gnu::vector_size(16)]];
 
 /* Exchanges " with ', and \ with `.  The exchange is its own inverse. */
 static bytes16 exchange16(bytes16 v)
@@ -19,7 +19,7 @@ static bytes16 exchange16(bytes16 v)
 
 static void exchange(char *to, const char *from, size_t len)
 {
-	bytes16 v = { 0 };
+	bytes16 v = {};
 	size_t at = 0;
 
 	for (; len - at >= sizeof(v); at += sizeof(v)) {
@@ -76,12 +76,12 @@ const char *fragment_parse(const struct wire_line *line, struct flow_fragment *f
 	uint64_t lane, offset, total;
 	char *text;
 
-	*f = (struct flow_fragment){ 0 };
+	*f = (struct flow_fragment){};
 	wire_line_body(WIRE_NAMES("stream", "seq", "lane", "offset", "bytes", "data"), line, field);
 	if (!wire_u64(&field[STREAM], &f->stream) || !f->stream || !wire_u64(&field[SEQ], &f->seq))
 		return "a fragment needs the integers 'stream', above 0, and 'seq'";
 	if (field[DATA].kind == WIRE_ABSENT)
-		return NULL;
+		return nullptr;
 	if (field[DATA].kind != WIRE_STRING || !wire_u64(&field[LANE], &lane) || lane >= FLOW_LANES ||
 	    !wire_u64(&field[OFFSET], &offset) || !wire_u64(&field[BYTES], &total) || total != (size_t)total)
 		return "a fragment's 'data' must be a string, with the integers 'lane', below 4, 'offset' and 'bytes'";
@@ -94,7 +94,7 @@ const char *fragment_parse(const struct wire_line *line, struct flow_fragment *f
 	f->lane = (unsigned)lane;
 	f->offset = (size_t)offset;
 	f->total = (size_t)total;
-	return NULL;
+	return nullptr;
 }
 
 static bool parse_ranges(const struct wire_value *list, struct flow_ack *ack)
@@ -125,7 +125,7 @@ const char *fragment_parse_ack(const struct wire_line *line, struct flow_ack *ac
 		return "fragment_ok needs the integers 'stream', 'receiver', above 0, and 'next'";
 	if (field[RANGES].kind != WIRE_ABSENT && !parse_ranges(&field[RANGES], ack))
 		return "'ranges' must be an array with an even number of integers";
-	return NULL;
+	return nullptr;
 }
 
 void fragment_write_role(struct buf *b, bool leads)

@@ -14,7 +14,7 @@
 void fragment_write(struct buf *, const struct flow_fragment *);
 void fragment_write_ack(struct buf *, const struct flow_ack *);
 
-/* Both return NULL, or why the line is malformed.  The fragment's data is decoded into `data`. */
+/* Both return nullptr, or why the line is malformed.  The fragment's data is decoded into `data`. */
 const char *fragment_parse(const struct wire_line *, struct flow_fragment *, struct buf *data);
 const char *fragment_parse_ack(const struct wire_line *, struct flow_ack *);
 

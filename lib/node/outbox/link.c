@@ -74,7 +74,7 @@ static struct link *find(const struct outbox *o, struct wire_text name)
 	for (struct link *l = o->links.link, *end = l + o->links.count; l < end; l++)
 		if (!l->name[name.len] && !memcmp(l->name, name.p, name.len))
 			return l;
-	return NULL;
+	return nullptr;
 }
 
 static struct link *least_recently_used(struct links *all)
@@ -343,7 +343,7 @@ static void receive_query_reply(struct outbox *o, const struct wire_line *line)
 
 bool outbox_receive(struct outbox *o, const struct wire_line *line, struct link_news *news)
 {
-	*news = (struct link_news){ 0 };
+	*news = (struct link_news){};
 	if (wire_text_is(line->type, "fragment"))
 		receive_fragment(o, line, news);
 	else if (wire_text_is(line->type, "fragment_ok"))

@@ -79,7 +79,7 @@ void outbox_set_leading(struct outbox *, bool leads);
 
 /* The effect of a line on a link.  Sets of lanes have one bit per lane. */
 struct link_news {
-	const char *why;                /* not NULL: the line is malformed */
+	const char *why;                /* not nullptr: the line is malformed */
 	unsigned arrived;               /* the lane in which new data has arrived */
 	unsigned acknowledged;          /* the lanes in which the peer has acknowledged new data */
 	enum fragment_role role;        /* of the peer, if data has arrived */
@@ -97,7 +97,7 @@ struct flow_transit outbox_in_transit(const struct outbox *, const char *peer, e
 bool outbox_wants_more(const struct outbox *, const char *peer, enum lane);
 /* Sends the requested piece unless it is in transit, and as many later pieces as the link needs. */
 void outbox_transfer(struct outbox *, const struct transfer *);
-/* Drops the unsent messages of a lane.  A NULL peer means all peers. */
+/* Drops the unsent messages of a lane.  A null peer means all peers. */
 void outbox_cancel(struct outbox *, const char *peer, enum lane);
 /* See flow_sender_cancel_after. */
 void outbox_cancel_after(struct outbox *, const char *peer, enum lane, uint64_t subject, uint64_t end);
@@ -119,7 +119,7 @@ void outbox_reply(struct outbox *, const struct origin *, struct wire_text field
 void outbox_reply_error(struct outbox *, const struct origin *, enum wire_code, const char *text);
 /* Error 11 with a reason. */
 void outbox_reply_unavailable(struct outbox *, const struct origin *, enum wire_reason, const char *text);
-/* Any error.  Unless `field` is NULL, the reply also has that field with the number. */
+/* Any error.  Unless `field` is nullptr, the reply also has that field with the number. */
 void outbox_reply_failure(struct outbox *, const struct origin *, struct wire_failure, const char *field, uint64_t number);
 /* As outbox_begin and outbox_end, for a line to a client.  The second returns its length, or 0 if it was dropped. */
 struct buf *outbox_begin_to_client(struct outbox *, struct wire_text client);

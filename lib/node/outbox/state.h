@@ -20,7 +20,7 @@ struct forward_batch {
 /* The flow control of all peers: see link.c. */
 struct links {
 	struct flow flow;
-	struct link *link;              /* NULL before the first is needed */
+	struct link *link;              /* nullptr before the first is needed */
 	size_t count;
 	uint64_t deadline_ns;
 	bool have_more;                 /* the last run has stopped at its limit */
@@ -36,7 +36,7 @@ struct outbox {
 	struct held_lines next_flush, running_flush;
 	struct buf ready;
 
-	struct buf *line_buffer;        /* holds the line that is being written; NULL: none is */
+	struct buf *line_buffer;        /* holds the line that is being written; nullptr: none is */
 	size_t line_start;              /* that line's offset in the buffer */
 	size_t fields_start;            /* the offset of its body's first field */
 	const char *line_dest;          /* its destination, if that is a peer */

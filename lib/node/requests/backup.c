@@ -56,9 +56,9 @@ struct backups {
 static void put_head(struct requests *r, struct backup *b, uint64_t index)
 {
 	const struct node_options *options = r->env->options;
-	time_t now = options->lockstep ? (time_t)(r->env->now_ns / 1000000000) : time(NULL);
+	time_t now = options->lockstep ? (time_t)(r->env->now_ns / 1000000000) : time(nullptr);
 	struct members members;
-	struct buf json = { 0 };
+	struct buf json = {};
 	struct tm utc;
 	char made[32];
 
@@ -81,9 +81,9 @@ static bool cut(struct backup *b, uint64_t index)
 	char first[FIRST_BYTES], last[LAST_BYTES] = "", *json = first + SNAPSHOT_CHECKSUM_BYTES;
 	off_t tail = lseek(b->fd, 0, SEEK_END) - LAST_BYTES;
 	ssize_t len = pread(b->fd, first, FIRST_BYTES, 0);
-	const char *head_end = len > 0 ? memchr(first, '\n', (size_t)len) : NULL;
-	const char *newline = pread(b->fd, last, LAST_BYTES - 1, tail) > 0 ? strrchr(last, '\n') : NULL;
-	const char *count = newline ? strstr(newline, "\"lines\":") : NULL;
+	const char *head_end = len > 0 ? memchr(first, '\n', (size_t)len) : nullptr;
+	const char *newline = pread(b->fd, last, LAST_BYTES - 1, tail) > 0 ? strrchr(last, '\n') : nullptr;
+	const char *count = newline ? strstr(newline, "\"lines\":") : nullptr;
 
 	/* The file may have been replaced by another snapshot since it was checked. */
 	if (!head_end || head_end < json || !count ||
@@ -91,14 +91,14 @@ static bool cut(struct backup *b, uint64_t index)
 		return false;
 	b->from = (uint64_t)(head_end + 1 - first);
 	b->upto = (uint64_t)(tail + (newline + 1 - last));
-	b->lines = strtoull(count + 8, NULL, 10);
+	b->lines = strtoull(count + 8, nullptr, 10);
 	return b->from <= b->upto;
 }
 
 /* Writes the data that the protocol keeps beside the log, and the last record. */
 static void put_tail(struct backup *b, const struct buf *protocol_state)
 {
-	struct buf json = { 0 };
+	struct buf json = {};
 
 	b->lines += snapshot_put_lines(&b->tail, protocol_state);
 	buf_printf(&json, "{\"end\":true,\"lines\":%" PRIu64 "}", b->lines);
@@ -131,14 +131,14 @@ static struct backup *least_read(struct backups *all)
 	return least;
 }
 
-/* A node that has applied nothing has no snapshot, and its backup is empty.  NULL: the snapshot is unreadable. */
+/* A node that has applied nothing has no snapshot, and its backup is empty.  nullptr: the snapshot is unreadable. */
 static struct backup *make(struct requests *r, int fd, uint64_t index, const struct buf *protocol_state)
 {
 	struct backups *all = r->backups;
 	struct backup *b;
 
 	if (fd < 0 && index)
-		return NULL;
+		return nullptr;
 	if (all->count == BACKUPS_MAX)
 		drop(r, least_read(all));
 	b = &all->backup[all->count++];
@@ -146,7 +146,7 @@ static struct backup *make(struct requests *r, int fd, uint64_t index, const str
 	put_head(r, b, index);
 	if (fd >= 0 && !cut(b, index)) {
 		drop(r, b);
-		return NULL;
+		return nullptr;
 	}
 	put_tail(b, protocol_state);
 	return b;
@@ -197,7 +197,7 @@ static bool is_intact(struct backup *b, uint64_t offset, const char *bytes, size
 
 static void send_chunk(struct requests *r, struct backup *b, const struct origin *to, uint64_t offset)
 {
-	struct buf fields = { 0 };
+	struct buf fields = {};
 	char *bytes = buf_room(&r->backups->chunk, CHUNK_BYTES + 1);
 	ssize_t len = read_at(b, offset, bytes, CHUNK_BYTES + 1), sent;
 
@@ -246,7 +246,7 @@ static void start_stale(struct requests *r, const struct origin *from, struct wi
 	else if (*r->view->leader)
 		read_barrier(r, WAIT_CLASS_backups, from, body);
 	else
-		outbox_reply_failure(r->outbox, from, refusal, NULL, 0);
+		outbox_reply_failure(r->outbox, from, refusal, nullptr, 0);
 }
 
 static void continue_backup(struct requests *r, const struct origin *from, uint64_t number, uint64_t offset)
@@ -312,7 +312,7 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 					 WIRE_DISK_FULL "the snapshot fits neither on the disk nor in memory; add space");
 		return true;
 	}
-	if (!make_room(r, room - copy_bytes) || !fetch_protocol_state(r, w, NULL) || !apply_open_snapshot(r->apply, &index, &fd))
+	if (!make_room(r, room - copy_bytes) || !fetch_protocol_state(r, w, nullptr) || !apply_open_snapshot(r->apply, &index, &fd))
 		return false;
 	/* The protocol then frees what it has collected, so this has to come last. */
 	fetch_protocol_state(r, w, protocol_state);
@@ -329,7 +329,7 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 void requests_serve_backups(struct requests *r)
 {
 	struct queue *queue = &r->backups->queue;
-	struct buf protocol_state = { 0 };
+	struct buf protocol_state = {};
 
 	while (queue->count && serve(r, queue_front(queue), &protocol_state)) {
 		queue_pop(queue);

@@ -83,7 +83,7 @@ void client_shares_put_status(const struct requests *r, json_t *status)
 static void report_shortage(struct requests *r, const struct kv *keys)
 {
 	struct kv_lease_shortage shortage = kv_lease_shortage(keys);
-	struct buf holder = { 0 };
+	struct buf holder = {};
 	struct wire_text prefix;
 
 	if (!shortage.clients)
@@ -108,7 +108,7 @@ static void report_shortage(struct requests *r, const struct kv *keys)
 static struct queue *open_class(struct requests *r)
 {
 	r->client_shares = must_calloc(1, sizeof(*r->client_shares));
-	return NULL;
+	return nullptr;
 }
 
 static void close_class(struct requests *r)
@@ -119,7 +119,7 @@ static void close_class(struct requests *r)
 /* The heartbeats cause enough turns at a leader, so the class needs no deadline. */
 static void turn(struct requests *r)
 {
-	const struct kv *keys = view_can_propose(r->view) ? apply_keys(r->apply) : NULL;
+	const struct kv *keys = view_can_propose(r->view) ? apply_keys(r->apply) : nullptr;
 
 	if (!keys) {
 		r->client_shares->urgent_ns = 0;

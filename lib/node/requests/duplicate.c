@@ -37,15 +37,15 @@ struct slot {
 
 struct duplicates {
 	struct queue queue;             /* body: a struct original */
-	struct slot *slot;              /* NULL until the first large write */
+	struct slot *slot;              /* nullptr until the first large write */
 };
 
-/* Returns NULL unless the original is still waiting. */
+/* Returns nullptr unless the original is still waiting. */
 static struct waiting *find(const struct requests *r, const struct original *o)
 {
 	struct waiting *w = queue_at(r->queue[o->class], o->position);
 
-	return w && !w->done && w->arrival == o->arrival && w->forward == o->forward ? w : NULL;
+	return w && !w->done && w->arrival == o->arrival && w->forward == o->forward ? w : nullptr;
 }
 
 static struct waiting *original_of(const struct requests *r, const struct waiting *retry, struct original *o)
@@ -54,10 +54,10 @@ static struct waiting *original_of(const struct requests *r, const struct waitin
 	return find(r, o);
 }
 
-/* Returns the slot with this session and sequence number, or else a free one, or else NULL. */
+/* Returns the slot with this session and sequence number, or else a free one, or else nullptr. */
 static struct slot *slot_for(const struct requests *r, const struct slot *wanted)
 {
-	struct slot *free_slot = NULL;
+	struct slot *free_slot = nullptr;
 	uint64_t hash = wanted->seq * PROBES;
 
 	for (const char *p = wanted->session; *p; p++)
@@ -98,12 +98,12 @@ bool duplicate_attach(struct requests *r, const struct origin *from, struct wire
 	s = slot_for(r, &write);
 	if (!s)
 		return false;
-	pending = s->seq && s->original.class == class ? find(r, &s->original) : NULL;
+	pending = s->seq && s->original.class == class ? find(r, &s->original) : nullptr;
 	if (pending && is_alive(r, class, pending)) {
 		queue_push(&d->queue, 0, from, (struct wire_text){ (const char *)&s->original, sizeof(s->original) });
 		return true;
 	}
-	write.original = (struct original){ class, queue_position(r->queue[class], NULL), from->arrival, from->forward };
+	write.original = (struct original){ class, queue_position(r->queue[class], nullptr), from->arrival, from->forward };
 	*s = write;
 	return false;
 }

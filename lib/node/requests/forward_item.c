@@ -18,7 +18,7 @@ static bool match_body(struct wire_walk *walk, struct forward_item *item)
 	return item->is_plain_write || (wire_take_value(walk, &value) && is_object(&value));
 }
 
-__attribute__((flatten))
+[[gnu::flatten]]
 bool forward_item_match(struct wire_walk *items, struct forward_item *item)
 {
 	struct wire_walk walk = *items;
@@ -46,7 +46,7 @@ bool forward_item_parse(struct wire_walk *items, struct forward_item *item)
 	enum { ID, BODY, VERSION_4, CLIENT, SENT, FIELDS };
 	struct wire_value field[FIELDS], other, *body = &field[BODY];
 
-	*item = (struct forward_item){ 0 };
+	*item = (struct forward_item){};
 	if (!wire_walk_body(items, WIRE_NAMES("id", "body", "version_4", "client", "sent"), field))
 		return wire_walk_next(items, &other);
 	wire_u64(&field[ID], &item->number);

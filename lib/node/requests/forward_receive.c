@@ -130,7 +130,7 @@ static void dispatch_by_type(struct requests *r, const struct origin *from, stru
 
 	wire_body(WIRE_NAMES("type"), body, &type);
 	if (wire_string(&type, name, WIRE_NAME_BYTES_MAX))
-		requests_receive(r, from, wire_text_of(name), body, NULL);
+		requests_receive(r, from, wire_text_of(name), body, nullptr);
 }
 
 static void receive_request(struct requests *r, const struct origin *from, const struct forward_item *item, bool line_is_deep)

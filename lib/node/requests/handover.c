@@ -69,7 +69,7 @@ static void hand_over(struct requests *r)
 static struct queue *open_class(struct requests *r)
 {
 	r->handover = must_calloc(1, sizeof(*r->handover));
-	return NULL;
+	return nullptr;
 }
 
 static void close_class(struct requests *r)

@@ -60,7 +60,7 @@ static struct joiner *find(struct joiners *all, struct wire_text name)
 	for (size_t i = 0; i < all->count; i++)
 		if (wire_text_is(name, all->joiner[i].name))
 			return &all->joiner[i];
-	return NULL;
+	return nullptr;
 }
 
 /* --- Catching up --- */
@@ -105,7 +105,7 @@ static struct joiner *add(struct joiners *all, const char *name)
 	if (!all->joiner)
 		all->joiner = must_calloc(JOINERS_MAX, sizeof(*all->joiner));
 	if (all->count == JOINERS_MAX)
-		return NULL;
+		return nullptr;
 	j = &all->joiner[all->count++];
 	*j = (struct joiner){ .asked_ns = r->env->now_ns, .replied_ns = r->env->now_ns };
 	snprintf(j->name, sizeof(j->name), "%s", name);
@@ -123,7 +123,7 @@ bool joiner_is_fit(struct joiners *all, const char *name, uint64_t deadline_ns, 
 	uint64_t silence = earlier(r->env->options->request_timeout_ns / 5 * 4, SILENCE_NS);
 	uint64_t now_ns = r->env->now_ns, left = deadline_ns > now_ns ? deadline_ns - now_ns : 0;
 
-	*why = NULL;
+	*why = nullptr;
 	consensus_members(r->consensus, &members);
 	m = members_find(&members, name);
 	if (env_is_self(r->env, name) || (m && m->incarnation))
@@ -144,7 +144,7 @@ bool joiner_is_fit(struct joiners *all, const char *name, uint64_t deadline_ns, 
 			 "node '%s' was not added: it stopped responding before it caught up" :
 			 "node '%s' was not added: it does not respond; "
 			 "check that it runs (kv net start, or --join at a hub) and that each netfault has its address (kv net peer)", name);
-	*why = *j->why ? j->why : NULL;
+	*why = *j->why ? j->why : nullptr;
 	return j->is_fit && !*why;
 }
 

@@ -13,7 +13,7 @@ void joiners_free(struct joiners *);
 void joiners_retain(struct joiners *, bool (*is_wanted)(const struct requests *, const char *name));
 
 /*
- * True if the node may be added.  Otherwise *why is NULL while its reply is awaited, or says why the join fails.  That
+ * True if the node may be added.  Otherwise *why is nullptr while its reply is awaited, or says why the join fails.  That
  * text is valid until the next call.  `deadline_ns` is that of the join.
  */
 bool joiner_is_fit(struct joiners *, const char *name, uint64_t deadline_ns, const char **why);

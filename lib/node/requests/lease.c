@@ -119,7 +119,7 @@ static void finish_round(struct requests *r)
 static void log_renewals(struct requests *r)
 {
 	struct queue *keeps = &r->lease_timers->keeps;
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	for (struct waiting *w = queue_front(keeps); w; w = queue_next(keeps, w), b.len = 0) {
 		if (w->done || w->key)
@@ -152,7 +152,7 @@ static void revoke_expired(struct requests *r)
 {
 	struct lease_timers *l = r->lease_timers;
 	struct wire_text command[REVOCATIONS_PER_TURN];
-	struct buf texts = { 0 };
+	struct buf texts = {};
 	const char *p;
 	size_t count = 0;
 

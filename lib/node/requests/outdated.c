@@ -104,7 +104,7 @@ static struct queue *open_class(struct requests *r)
 {
 	r->outdated = must_calloc(1, sizeof(*r->outdated));
 	r->outdated->share_ns = UINT64_MAX;
-	return NULL;
+	return nullptr;
 }
 
 static void close_class(struct requests *r)

@@ -86,7 +86,7 @@ bool overtake_reply(struct requests *r, const struct origin *to, struct wire_tex
 static struct queue *open_class(struct requests *r)
 {
 	r->overtaking = must_calloc(1, sizeof(*r->overtaking));
-	return NULL;
+	return nullptr;
 }
 
 static void close_class(struct requests *r)

@@ -49,7 +49,7 @@ static struct ranked_peer *find_peer(struct preference *p, struct wire_text name
 	return nullptr;
 }
 
-/* Returns NULL for a sender that is not a member.  A full table reuses the row of a former member. */
+/* Returns nullptr for a sender that is not a member.  A full table reuses the row of a former member. */
 static struct ranked_peer *add_peer(struct requests *r, struct wire_text sender)
 {
 	struct preference *p = r->preference;
@@ -228,7 +228,7 @@ static bool is_slow_flush(const struct requests *r, uint64_t flush_ns)
 	return flush_ns > r->env->options->election_min_ns / 2 && storage_is_faster_than(r->storage, flush_ns / 2);
 }
 
-/* Returns NULL, and fills in the report, if the member at this position could lead now. */
+/* Returns nullptr, and fills in the report, if the member at this position could lead now. */
 static const char *find_obstacle(const struct requests *r, const struct survey *v, uint32_t position,
 				 const struct ranked_peer *peer, struct readiness_report *report)
 {

@@ -29,7 +29,7 @@
 
 /* Starts a hold at this node. */
 void preference_hold(struct requests *);
-/* At a leader: returns why this follower does not lead despite its priority, or NULL if it is not a candidate. */
+/* At a leader: returns why this follower does not lead despite its priority, or nullptr if it is not a candidate. */
 const char *preference_obstacle(const struct requests *, const char *name);
 
 #endif

@@ -70,7 +70,7 @@ uint64_t progress_of_peer(const struct requests *r, const char *peer)
 static uint64_t log_delivered_ns(const struct requests *r)
 {
 	uint64_t needed = earlier(r->view->commit + 1, storage_last_index(r->storage));
-	struct transfers t = { 0 };
+	struct transfers t = {};
 	struct standing standing;
 
 	consensus_standing(r->consensus, &standing);
@@ -113,7 +113,7 @@ uint64_t progress_of_entry(struct requests *r, const struct waiting *w)
 
 static uint64_t registers_moved_ns(const struct requests *r)
 {
-	struct transfers t = { 0 };
+	struct transfers t = {};
 	struct members members;
 
 	consensus_members(r->consensus, &members);
@@ -216,7 +216,7 @@ static void collect(struct requests *r, size_t class, struct report *report)
 
 static void report_to_followers(struct requests *r)
 {
-	struct report report = { 0 };
+	struct report report = {};
 
 	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
 		if (r->class[i]->progress)
@@ -236,7 +236,7 @@ static void report_to_followers(struct requests *r)
 static struct queue *open_class(struct requests *r)
 {
 	r->progress_times = must_calloc(1, sizeof(*r->progress_times));
-	return NULL;
+	return nullptr;
 }
 
 static void close_class(struct requests *r)

@@ -23,7 +23,7 @@ struct proposal {
 	struct buf batches;             /* the text of those entries that are batches */
 };
 
-/* `write` is the parsed body, or NULL.  The body must stay valid until proposal_clear. */
+/* `write` is the parsed body, or nullptr.  The body must stay valid until proposal_clear. */
 void proposal_add(struct proposal *, struct wire_text type, struct wire_text body, const struct plain_write *write);
 /* True if there are enough small commands to make batches worthwhile. */
 bool proposal_is_busy(const struct proposal *);

@@ -167,9 +167,9 @@ static void start_early(struct requests *r)
 	if (!droppable)
 		return;
 	if (is_due_for_quorum(r, droppable)) {
-		start_round(r, droppable, (struct space_write){ 0 });
+		start_round(r, droppable, (struct space_write){});
 	} else if (is_due_for_follower(r)) {
-		start_round(r, droppable, (struct space_write){ 0 });
+		start_round(r, droppable, (struct space_write){});
 		r->reply_drop->is_for_follower = true;
 	}
 }
@@ -218,7 +218,7 @@ static void propose(struct requests *r)
 {
 	struct reply_drop *drop = r->reply_drop;
 	const struct kv *keys = apply_keys(r->apply);
-	struct buf command = { 0 };
+	struct buf command = {};
 
 	/* The entry has only a number of bytes.  It spares the live sessions only if no other entry takes effect before it. */
 	if (drop->is_for_follower && apply_index(r->apply) < storage_last_index(r->storage))
@@ -244,7 +244,7 @@ static bool has_settled(struct requests *r)
 {
 	const struct reply_drop *drop = r->reply_drop;
 
-	if (!drop->write.len || space_admit(r->space, (struct space_batch){ 0 }, drop->write) != SPACE_REFUSE)
+	if (!drop->write.len || space_admit(r->space, (struct space_batch){}, drop->write) != SPACE_REFUSE)
 		return true;
 	/* Memory is free immediately, and disk space only after a snapshot. */
 	if (r->env->counters->memory.is_scarcer && !r->env->options->is_volatile)
@@ -258,7 +258,7 @@ static bool has_settled(struct requests *r)
 static struct queue *open_class(struct requests *r)
 {
 	r->reply_drop = must_calloc(1, sizeof(*r->reply_drop));
-	return NULL;
+	return nullptr;
 }
 
 static void close_class(struct requests *r)

@@ -22,7 +22,7 @@ static void open_classes(struct requests *r)
 
 	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++) {
 		r->class[i] = classes[i];
-		r->queue[i] = classes[i]->open ? classes[i]->open(r) : NULL;
+		r->queue[i] = classes[i]->open ? classes[i]->open(r) : nullptr;
 		assert(!r->queue[i] == !classes[i]->expire);
 		assert(r->queue[i] || !classes[i]->limited);
 		if (!classes[i]->limited)
@@ -91,7 +91,7 @@ static void trim_queues(struct requests *r)
 	enum { LARGE_BYTES = 1 << 20, SPARE_PER_CAPACITY = 8 };
 
 	for (size_t i = 0; i < WAIT_CLASS_COUNT && r->env->options->memory.bytes; i++) {
-		struct buf *bytes = r->queue[i] ? &r->queue[i]->bytes : NULL;
+		struct buf *bytes = r->queue[i] ? &r->queue[i]->bytes : nullptr;
 
 		if (bytes && bytes->room > LARGE_BYTES && bytes->len < bytes->room / 3 &&
 		    bytes->room > r->env->counters->memory.spare_bytes / SPARE_PER_CAPACITY)

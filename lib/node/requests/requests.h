@@ -47,7 +47,7 @@ void requests_start(struct requests *);
 /* --- Input --- */
 
 /*
- * Handles a request: replies to it, or queues it.  `line` is the parsed line that it came in, or NULL.  The body of a
+ * Handles a request: replies to it, or queues it.  `line` is the parsed line that it came in, or nullptr.  The body of a
  * write, a forwarded one too, is not copied, and must stay valid until requests_propose has returned.
  */
 void requests_receive(struct requests *, const struct origin *, struct wire_text type, struct wire_text body,

@@ -28,7 +28,7 @@ struct round_trip {
 static struct queue *open_class(struct requests *r)
 {
 	r->round_trip = must_calloc(1, sizeof(*r->round_trip));
-	return NULL;
+	return nullptr;
 }
 
 static void close_class(struct requests *r)

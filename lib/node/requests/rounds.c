@@ -17,7 +17,7 @@ struct rounds {
 static struct queue *open_class(struct requests *r)
 {
 	r->rounds = must_calloc(1, sizeof(*r->rounds));
-	return NULL;
+	return nullptr;
 }
 
 static void close_class(struct requests *r)

@@ -153,7 +153,7 @@ void status_reply(struct requests *r, const struct origin *to, struct wire_text 
 {
 	json_t *status = requests_status(r);
 	struct wire_value pending;
-	struct buf b = { 0 };
+	struct buf b = {};
 	char *text;
 
 	wire_body(WIRE_NAMES("pending"), body, &pending);

@@ -62,7 +62,7 @@ static void track_pause(struct ticks *t, const struct kv *keys)
 	struct expiry_pause pause;
 
 	if (!kv_expiry_pause(keys, &pause))
-		t->pause = (struct expiry_pause){ 0 };
+		t->pause = (struct expiry_pause){};
 	else if (!t->pause.end_ns || pause.pending_index > t->pause.pending_index)
 		t->pause = pause;
 }
@@ -83,7 +83,7 @@ static uint64_t next_tick_ns(const struct ticks *t, const struct kv *keys, uint6
 static void propose_tick(struct requests *r, struct kv *keys)
 {
 	struct ticks *t = r->ticks;
-	struct buf command = { 0 };
+	struct buf command = {};
 
 	t->last_index = 0;
 	t->is_wanted = false;
@@ -133,7 +133,7 @@ static struct queue *open_class(struct requests *r)
 {
 	r->ticks = must_malloc(sizeof(*r->ticks));
 	*r->ticks = (struct ticks){ .due_ns = UINT64_MAX };
-	return NULL;
+	return nullptr;
 }
 
 static void close_class(struct requests *r)

@@ -103,7 +103,7 @@ bool upgrade_wait_explain_refusal(struct requests *r, const struct origin *from,
 	if (reply.len < len + 2 || memcmp(reply.p, error, len) != 0 || (reply.p[len] != '0' && reply.p[len] != '2'))
 		return false;
 	wire_body(WIRE_NAMES("type"), request, &type);
-	class = apply_classify(r->apply, (struct wire_text){ type.json.p + 1, type.json.len - 2 }, request, NULL, NULL, &fault);
+	class = apply_classify(r->apply, (struct wire_text){ type.json.p + 1, type.json.len - 2 }, request, nullptr, nullptr, &fault);
 	if (class.version < 2)
 		return false;
 	refuse(r, from, request, class.version, r->view->leader, true);

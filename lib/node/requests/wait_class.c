@@ -18,7 +18,7 @@ void wait_fail_with(struct requests *r, struct waiting *w, struct wire_failure f
 	struct origin to = waiting_origin(w);
 
 	assert(!w->done);
-	outbox_reply_failure(r->outbox, &to, failure, NULL, 0);
+	outbox_reply_failure(r->outbox, &to, failure, nullptr, 0);
 	w->done = true;
 }
 
@@ -86,7 +86,7 @@ void wait_refuse_too_many(struct requests *r, const struct origin *from, const c
 	outbox_reply_unavailable(r->outbox, from, REASON_BUSY, text);
 }
 
-__attribute__((noinline))
+[[gnu::noinline]]
 static bool refuse_unless_reserved(struct requests *r, const struct origin *from, size_t bytes, struct load total)
 {
 	if (ledger_admits(&r->ledger, origin_account(from, &r->ledger), bytes, total, &r->limit))
@@ -97,7 +97,7 @@ static bool refuse_unless_reserved(struct requests *r, const struct origin *from
 
 bool wait_refuse_if_full(struct requests *r, const struct origin *from, struct wire_text body)
 {
-	struct load total = { 0 };
+	struct load total = {};
 
 	for (const struct queue *const *queue = r->limited; *queue; queue++) {
 		total.count += (*queue)->count;
@@ -111,7 +111,7 @@ bool wait_refuse_if_outside(struct requests *r, const struct origin *from)
 	if (from->forward || *r->view->leader)
 		return false;
 	if (consensus_is_outsider(r->consensus))
-		outbox_reply_failure(r->outbox, from, consensus_founding_obstacle(r->consensus), NULL, 0);
+		outbox_reply_failure(r->outbox, from, consensus_founding_obstacle(r->consensus), nullptr, 0);
 	else if (consensus_membership(r->consensus, r->env->id) == NOT_A_MEMBER)
 		outbox_reply_unavailable(r->outbox, from, REASON_NOT_MEMBER, "this node is not a member of a cluster: use another node");
 	else
@@ -121,12 +121,12 @@ bool wait_refuse_if_outside(struct requests *r, const struct origin *from)
 
 const struct waiting *wait_find_retried(const struct queue *queue, const struct origin *from, struct wire_text body)
 {
-	const struct waiting *last = NULL;
+	const struct waiting *last = nullptr;
 	struct wire_value retry;
 
 	wire_body(WIRE_NAMES("retry"), body, &retry);
 	if (!wire_true(&retry))
-		return NULL;
+		return nullptr;
 	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w))
 		if (!w->done && wire_text_equal(waiting_origin(w).src, from->src))
 			last = w;

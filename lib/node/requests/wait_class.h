@@ -39,9 +39,9 @@
 	X(backups) \
 	X(watches)
 
-/* Any function may be NULL, except that a class with a queue needs `expire`. */
+/* Any function may be nullptr, except that a class with a queue needs `expire`. */
 struct wait_class {
-	/* Allocates the private struct and stores it in `struct requests`.  Returns its queue, or NULL if it has none. */
+	/* Allocates the private struct and stores it in `struct requests`.  Returns its queue, or nullptr if it has none. */
 	struct queue *(*open)(struct requests *);
 	/* Frees the private struct.  The queue is already released. */
 	void (*close)(struct requests *);
@@ -86,11 +86,11 @@ struct requests {
 	struct space *space;
 
 	const struct wait_class *class[WAIT_CLASS_COUNT];
-	const struct queue *limited[WAIT_CLASS_COUNT + 1];      /* the queues of the limited classes, then NULL */
+	const struct queue *limited[WAIT_CLASS_COUNT + 1];      /* the queues of the limited classes, then nullptr */
 	struct load_limit limit;                                /* of those queues together */
 	struct ledger ledger;                                   /* of those queues */
 	struct queue *queue[WAIT_CLASS_COUNT];
-	/* The parts of the classes that each turn visits.  Each list ends with NULL. */
+	/* The parts of the classes that each turn visits.  Each list ends with nullptr. */
 	const struct queue *queues[WAIT_CLASS_COUNT + 1];
 	void (*turns[WAIT_CLASS_COUNT + 1])(struct requests *);
 	uint64_t (*deadlines[WAIT_CLASS_COUNT + 1])(const struct requests *);
@@ -119,7 +119,7 @@ void wait_refuse_too_many(struct requests *, const struct origin *, const char *
 /* Refuses a client's request, and returns true, if this node is not a member and knows no leader. */
 bool wait_refuse_if_outside(struct requests *, const struct origin *);
 
-/* Returns the sender's last waiting request in the queue, if the body has `"retry":true`.  Otherwise returns NULL. */
+/* Returns the sender's last waiting request in the queue, if the body has `"retry":true`.  Otherwise returns nullptr. */
 const struct waiting *wait_find_retried(const struct queue *, const struct origin *, struct wire_text body);
 
 /* Clients are hashed to slots to remember their last write.  A collision can delay a request, but never reorders one. */

@@ -33,7 +33,7 @@ enum {
 void watch_refuse_at(struct requests *r, const struct origin *to, enum wire_reason reason, const char *text, const char *field,
 		     uint64_t index)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	buf_printf(&b, "%s from index %ju onward%c", text, (uintmax_t)index, '\0');
 	outbox_reply_failure(r->outbox, to, (struct wire_failure){ WIRE_ABORT, reason, b.at }, field, index);

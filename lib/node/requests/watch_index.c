@@ -148,7 +148,7 @@ struct search {
 	struct watch_index *index;
 	enum watch_list list;
 	const struct kv_change *change;
-	struct wire_text value;         /* in canonical form; .p is NULL until a slot needs it */
+	struct wire_text value;         /* in canonical form; .p is nullptr until a slot needs it */
 	struct buf joined, scratch;
 };
 
@@ -204,7 +204,7 @@ static void collect_channels(struct search *s)
 
 	x->searches++;
 	for (bool more = wire_walk_init(&messages, whole_value(s)); more && wire_walk_next(&messages, &message); ) {
-		struct trie_node *node = NULL;
+		struct trie_node *node = nullptr;
 		struct wire_text text;
 
 		if (!wire_walk_init(&parts, message.json) || !wire_walk_next(&parts, &channel))
@@ -223,7 +223,7 @@ static void collect_channels(struct search *s)
 void watch_index_search(struct watch_index *x, enum watch_list list, const struct kv_change *change)
 {
 	struct search s = { .index = x, .list = list, .change = change };
-	struct trie_node *node = NULL;
+	struct trie_node *node = nullptr;
 
 	x->found_count = 0;
 	if (x->slots[WATCH_CHANNEL].root && change->value[0].p && wire_text_is(change->key, WIRE_MESSAGES_KEY))

@@ -83,7 +83,7 @@ struct watch *watch_table_excess(const struct watch_table *table, const struct w
 	const struct watch_client *payer;
 
 	if (table->count <= table->count_max && watch_table_bytes(table) <= table->bytes_max)
-		return NULL;
+		return nullptr;
 	payer = share_of(table, table->by_share[0]) > share_of(table, newest->client) ? table->by_share[0] : newest->client;
 	return LINKED_FIRST(&payer->by_age, struct watch, by_age);
 }
@@ -110,18 +110,18 @@ void watch_table_expire_at(struct watch_table *table, struct watch *w, uint64_t 
 		w->expiry_place = (uint32_t)table->expiries++;
 		w->has_for = true;
 	}
-	heap_put(&by_end, NULL, table->expiry, table->expiries, w->expiry_place, &(struct watch_expiry){ ends_ns, w });
+	heap_put(&by_end, nullptr, table->expiry, table->expiries, w->expiry_place, &(struct watch_expiry){ ends_ns, w });
 }
 
 static void remove_expiry(struct watch_table *table, struct watch *w)
 {
-	heap_remove(&by_end, NULL, table->expiry, table->expiries--, w->expiry_place);
+	heap_remove(&by_end, nullptr, table->expiry, table->expiries--, w->expiry_place);
 	table->expiry = shrink(table->expiry, &table->expiry_room, table->expiries, by_end.size);
 }
 
 struct watch *watch_table_expired(const struct watch_table *table, uint64_t now_ns)
 {
-	return table->expiries && table->expiry[0].ends_ns <= now_ns ? table->expiry[0].watch : NULL;
+	return table->expiries && table->expiry[0].ends_ns <= now_ns ? table->expiry[0].watch : nullptr;
 }
 
 /* --- Ids: one byte with the length of the sender, the sender, and the msg_id --- */
@@ -148,12 +148,12 @@ struct origin watch_origin(const struct watch *w)
 
 struct watch *watch_table_find(const struct watch_table *table, struct wire_text src, struct wire_text msg_id)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 	struct wire_text id = put_id(&b, src, msg_id);
 	struct trie_node *node = msg_id.p ? trie_find(&table->ids, id) : trie_find_any(&table->ids, id);
 
 	buf_release(&b);
-	return node ? TRIE_ITEM(node, struct watch_id)->watch : NULL;
+	return node ? TRIE_ITEM(node, struct watch_id)->watch : nullptr;
 }
 
 /* --- Watches --- */
@@ -167,7 +167,7 @@ struct watch *watch_table_add(struct watch_table *table, const struct origin *fr
 {
 	size_t terms = watch_index_count_terms(filter), bytes = trie_block_bytes(watch_size(terms));
 	struct watch *w = must_calloc(1, watch_size(terms));
-	struct buf id = { 0 };
+	struct buf id = {};
 
 	table->count++;
 	table->watch_bytes += bytes;
@@ -190,7 +190,7 @@ void watch_table_remove(struct watch_table *table, struct watch *w)
 		remove_expiry(table, w);
 	leave_client(table, w);
 	watch_index_remove(&table->index, w->term, w->terms);
-	TRIE_ITEM(w->id, struct watch_id)->watch = NULL;
+	TRIE_ITEM(w->id, struct watch_id)->watch = nullptr;
 	trie_drop(&table->ids, &table->id_memory, w->id);
 	table->watch_bytes -= trie_block_bytes(watch_size(w->terms));
 	table->count--;

@@ -80,7 +80,7 @@ void watch_table_expire_at(struct watch_table *, struct watch *, uint64_t ends_n
 /* Calls `visit` for each watch.  That call must not add or remove one. */
 void watch_table_each(struct watch_table *, void (*visit)(struct watch_table *, struct watch *));
 
-/* These return NULL if there is no such watch.  If msg_id.p is NULL, any msg_id matches. */
+/* These return nullptr if there is no such watch.  If msg_id.p is nullptr, any msg_id matches. */
 struct watch *watch_table_find(const struct watch_table *, struct wire_text src, struct wire_text msg_id);
 struct watch *watch_table_expired(const struct watch_table *, uint64_t now_ns);
 /* The watch that has to end because the table exceeds a limit.  Of two equal shares, that of `newest` pays. */

@@ -22,7 +22,7 @@ struct job {
 	void *machine_state;
 
 	/* The snapshot that the entries follow. */
-	struct source *base_source;     /* NULL: there is none */
+	struct source *base_source;     /* nullptr: there is none */
 	uint64_t base_index;
 	struct buf base_header;
 

@@ -21,7 +21,7 @@ struct output {
 	uint64_t count;
 };
 
-__attribute__((noreturn))
+[[noreturn]]
 static void fail_to_write(void)
 {
 	die(EXIT_SYSTEM, "cannot write the backup: %s", strerror(errno));
@@ -53,7 +53,7 @@ static uint64_t backup_index(const struct job *job)
 static void put_header(const struct job *job, struct buf *json)
 {
 	const char *node = job->sources.source[0].name;
-	time_t now = time(NULL);
+	time_t now = time(nullptr);
 	uint64_t number;
 	struct tm utc;
 	char made[32];

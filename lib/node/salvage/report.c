@@ -103,7 +103,7 @@ static bool have_diverged(const struct source *a, const struct source *b, uint64
 /* Returns the last index that all logs have in common, or LINEAGE_NO_FORK. */
 static uint64_t report_fork(const struct sources *all)
 {
-	const struct source *one = NULL, *other = NULL;
+	const struct source *one = nullptr, *other = nullptr;
 	uint64_t first = LINEAGE_NO_FORK, common;
 
 	for (const struct source *a = all->source; a < all->source + all->count; a++) {
@@ -208,7 +208,7 @@ static void put_directory(struct buf *name, const struct member *member, unsigne
 /* Returns the first attempt for which no member's new directory exists. */
 static unsigned find_unused_names(const struct members *members)
 {
-	struct buf name = { 0 };
+	struct buf name = {};
 	unsigned attempt = 1;
 	struct stat st;
 
@@ -232,7 +232,7 @@ static void put_option(struct buf *command, const char *option, const char *argu
 static void print_restores(const struct job *job, const struct members *members, const char *backup_word)
 {
 	unsigned attempt = find_unused_names(members);
-	struct buf list = { 0 }, directory = { 0 }, command = { 0 };
+	struct buf list = {}, directory = {}, command = {};
 
 	for (uint32_t i = 0; i < members->count; i++)
 		buf_printf(&list, "%s%s", i ? "," : "", members->member[i].name);
@@ -254,8 +254,8 @@ static void print_restores(const struct job *job, const struct members *members,
 
 void salvage_advise(const struct job *job)
 {
-	const struct kv *store = job->machine->store ? job->machine->store(job->machine_state) : NULL;
-	struct buf backup_word = { 0 };
+	const struct kv *store = job->machine->store ? job->machine->store(job->machine_state) : nullptr;
+	struct buf backup_word = {};
 	const char *extent = "which include all committed entries";
 	char remark[64] = "";
 

@@ -51,7 +51,7 @@ struct salvage_rules {
 	bool (*choose)(void *, uint64_t index, struct salvage_choice *);
 	void (*entry)(void *, uint64_t index, struct wire_text command);
 	void (*conclude)(void *, uint64_t last, struct salvage_verdict *);
-	/* NULL, or appends some more of a backup's records of registers, each with a newline.  Returns false after the last. */
+	/* nullptr, or appends some more of a backup's records of registers, each with a newline.  Returns false after the last. */
 	bool (*put_registers)(void *, struct buf *records);
 	void (*close)(void *);
 };

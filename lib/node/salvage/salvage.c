@@ -61,8 +61,8 @@ static bool is_same_command(struct wire_text a, struct wire_text b)
 
 	if (wire_text_equal(a, b))
 		return true;
-	one = json_loadb(a.p, a.len, FLAGS, NULL);
-	other = json_loadb(b.p, b.len, FLAGS, NULL);
+	one = json_loadb(a.p, a.len, FLAGS, nullptr);
+	other = json_loadb(b.p, b.len, FLAGS, nullptr);
 	is_same = json_equal(one, other);
 	json_decref(one);
 	json_decref(other);

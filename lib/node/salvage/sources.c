@@ -38,7 +38,7 @@ static void add_source(struct sources *all, char *path, bool is_former)
 	s->has_data = s->facts->newest_snapshot > 0;
 }
 
-/* Returns the source that is this directory, or NULL. */
+/* Returns the source that is this directory, or nullptr. */
 static struct source *find_directory(struct sources *all, const struct stat *dir)
 {
 	struct stat st;
@@ -46,7 +46,7 @@ static struct source *find_directory(struct sources *all, const struct stat *dir
 	for (struct source *s = all->source; s < all->source + all->count; s++)
 		if (!stat(s->path, &st) && st.st_dev == dir->st_dev && st.st_ino == dir->st_ino)
 			return s;
-	return NULL;
+	return nullptr;
 }
 
 static void add_operand(struct sources *all, const char *path)
@@ -172,7 +172,7 @@ static void survey_record(void *ctx, struct wire_text json, struct store_pos pos
 		}
 	} else if (WIRE_TAKE(&w, "{\"instance\":") || WIRE_TAKE(&w, "{\"slot\":") || WIRE_TAKE(&w, "{\"index\":")) {
 		s->has_data = true;
-	} else if (!json_scan(&scan, json.p, json.len, NULL, 0, NULL)) {
+	} else if (!json_scan(&scan, json.p, json.len, nullptr, 0, nullptr)) {
 		survey_state(surveyor->all, s, json);
 	}
 }
@@ -270,7 +270,7 @@ static bool is_unconfirmed(const struct source *s, const struct source *known)
 /* The source that best identifies the cluster. */
 static struct source *find_reference(struct sources *all)
 {
-	struct source *best = NULL;
+	struct source *best = nullptr;
 	int best_rank = -1;
 
 	for (struct source *s = all->source; s < all->source + all->count; s++) {
@@ -328,7 +328,7 @@ static void keep_one_cluster(struct sources *all)
 
 static void parse_initial(const char *text, struct members *members)
 {
-	json_t *config = json_pack("{s:o*}", "voters", json_loads(text, 0, NULL));
+	json_t *config = json_pack("{s:o*}", "voters", json_loads(text, 0, nullptr));
 
 	if (!members_read(config, members))
 		members->count = 0;
@@ -355,7 +355,7 @@ static void find_initial_members(struct sources *all)
 /* Without a header, the incarnation or the manifest identifies the node. */
 static bool has_name(const struct sources *all, const struct source *s, const char *name)
 {
-	struct buf json = { 0 };
+	struct buf json = {};
 	bool is_owner;
 
 	if (*s->name)
@@ -374,7 +374,7 @@ static void find_name(struct sources *all, struct source *s)
 	const char *id = s->facts->header.id;
 
 	if (id)
-		wire_string(&(struct wire_value){ WIRE_STRING, wire_text_of(id), strchr(id, '\\') != NULL }, s->name, WIRE_NAME_BYTES_MAX);
+		wire_string(&(struct wire_value){ WIRE_STRING, wire_text_of(id), strchr(id, '\\') != nullptr }, s->name, WIRE_NAME_BYTES_MAX);
 	for (uint32_t i = 0; i < all->met.count && !*s->name; i++)
 		if (has_name(all, s, all->met.member[i].name))
 			memcpy(s->name, all->met.member[i].name, sizeof(s->name));
@@ -455,7 +455,7 @@ const struct source *sources_find_voter(const struct sources *all, const struct 
 	for (const struct source *s = all->source; s < all->source + all->count; s++)
 		if (source_is_voter(all, s, member))
 			return s;
-	return NULL;
+	return nullptr;
 }
 
 bool sources_lack_voter(const struct sources *all, const struct members *config)
@@ -497,7 +497,7 @@ uint64_t sources_lagging_voters(const struct sources *all, const struct members 
 
 struct wire_text source_entry(const struct sources *all, struct source *s, struct store_pos run, uint64_t index)
 {
-	struct wire_text json, command = { 0 };
+	struct wire_text json, command = {};
 	struct store_report report;
 	uint64_t found = 0;
 

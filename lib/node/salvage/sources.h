@@ -61,7 +61,7 @@ void sources_check(int rc, const struct store_report *);
 /* Notes that this source belongs to the cluster. */
 void sources_confirm(struct sources *, const struct source *);
 
-/* Returns the directory with which this member votes, or NULL. */
+/* Returns the directory with which this member votes, or nullptr. */
 const struct source *sources_find_voter(const struct sources *, const struct member *);
 bool sources_lack_voter(const struct sources *, const struct members *);
 /* True if the source lacks committed entries, and another voter's directory is missing.  The two could have committed more. */

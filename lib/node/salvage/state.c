@@ -221,12 +221,12 @@ static bool is_answered_entry(struct wire_text command)
 static bool apply(struct job *job, uint64_t index, struct wire_text command, struct buf *reply)
 {
 	const struct machine *machine = job->machine;
-	struct kv *store = machine->store ? machine->store(job->machine_state) : NULL;
+	struct kv *store = machine->store ? machine->store(job->machine_state) : nullptr;
 	struct batch batch;
 
 	buf_clear(reply, REPLY_KEEP_BYTES);
 	if (store && kv_version(store) >= BATCH_VERSION && batch_parse(command, &batch)) {
-		kv_apply_batch(store, index, &batch, reply, NULL);
+		kv_apply_batch(store, index, &batch, reply, nullptr);
 		return true;
 	}
 	if (!store && is_answered_entry(command))
@@ -256,7 +256,7 @@ static uint64_t apply_all(struct job *job, struct buf *reply)
 
 void salvage_apply_entries(struct job *job)
 {
-	struct buf reply = { 0 };
+	struct buf reply = {};
 	uint64_t failed;
 
 	while ((failed = apply_all(job, &reply))) {

@@ -35,7 +35,7 @@ enum space_verdict admit_write(struct admit *a, struct space_batch batch, struct
 	capacity_measure(a->capacity);
 	/* A peer may have reported more room in this turn. */
 	if (verdict_of_quorum(a->capacity, a->quorum, batch, w) == SPACE_REFUSE)
-		quorum_update(a->quorum, (struct room){ 0 });
+		quorum_update(a->quorum, (struct room){});
 	verdict = verdict_of_write(a->capacity, a->quorum, batch, w);
 	clients_note_verdict(a->clients, w, verdict);
 	if (verdict == SPACE_REFUSE && verdict_of_node(a->capacity, batch, w) == SPACE_REFUSE) {
@@ -78,7 +78,7 @@ bool admit_is_waiting_for_disk(const struct admit *a)
 void admit_review_wait(struct admit *a)
 {
 	if (demand_claim_must_wait(a->demand, a->waiting.claim) ||
-	    verdict_of_write(a->capacity, a->quorum, (struct space_batch){ 0 }, a->waiting.write) == SPACE_WAIT)
+	    verdict_of_write(a->capacity, a->quorum, (struct space_batch){}, a->waiting.write) == SPACE_WAIT)
 		return;
 	a->waiting.write.len = 0;
 	env_repeat_turn(a->ctx.env);
@@ -89,5 +89,5 @@ struct space_write admit_recent_refusal(const struct admit *a)
 {
 	if (a->ctx.env->now_ns - a->refused_ns < REFUSAL_SHOWN_NS || clients_are_refused(a->clients))
 		return a->refused;
-	return (struct space_write){ 0 };
+	return (struct space_write){};
 }

@@ -17,7 +17,7 @@ struct room capacity_room(const struct capacity *c)
 	int64_t disk = state_room_on_disk(c), memory = memory_room(c->memory), log = disk_above_floor(c->disk);
 
 	if (stall_is_active(c->stall))
-		return (struct room){ 0 };
+		return (struct room){};
 	return (struct room){ .state = c->is_low ? 0 : MIN(MAX(disk, 1), memory), .log = MAX(log, 0) };
 }
 

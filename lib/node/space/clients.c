@@ -142,5 +142,5 @@ bool clients_are_refused(const struct clients *c)
 	if (!c->refused.len || !capacity_shared_room(c->capacity) || !consensus_view(c->ctx.consensus)->leads)
 		return false;
 	return cluster_room(c) - doubtful < room_for(c, refused_write(c)) &&
-	       verdict_of_write(c->capacity, c->quorum, (struct space_batch){ 0 }, refused_write(c)) != SPACE_ACCEPT;
+	       verdict_of_write(c->capacity, c->quorum, (struct space_batch){}, refused_write(c)) != SPACE_ACCEPT;
 }

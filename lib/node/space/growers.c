@@ -14,10 +14,10 @@ static size_t position_of(const struct growers *all, uint64_t client)
 	return i;
 }
 
-/* Returns NULL if `is_used` is set and the table is empty. */
+/* Returns nullptr if `is_used` is set and the table is empty. */
 static struct grower *smallest(struct growers *all, bool is_used)
 {
-	struct grower *least = NULL;
+	struct grower *least = nullptr;
 
 	for (struct grower *g = all->at; g < all->at + GROWERS_MAX; g++)
 		if ((g->bytes || !is_used) && (!least || g->bytes < least->bytes))
@@ -47,7 +47,7 @@ static void shrink(struct growers *all, struct grower *own, int64_t bytes)
 void growers_add(struct growers *all, uint64_t client, int64_t bytes, int64_t window)
 {
 	size_t position = position_of(all, client);
-	struct grower *own = position < GROWERS_MAX ? &all->at[position] : NULL;
+	struct grower *own = position < GROWERS_MAX ? &all->at[position] : nullptr;
 
 	if (bytes <= 0) {
 		shrink(all, own, -bytes);

@@ -113,7 +113,7 @@ void memory_measure(struct memory_account *m)
 {
 	struct kv *keys = apply_keys(m->ctx.apply);
 	struct registers_extent registers;
-	struct kv_memory store = { 0 };
+	struct kv_memory store = {};
 
 	m->below_limit = ROOM_UNLIMITED;
 	if (!has_budget(m))

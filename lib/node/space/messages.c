@@ -89,7 +89,7 @@ void space_note_room(struct space *s, struct wire_text peer, const struct wire_v
 {
 	/* The next entries for this peer may leave before the end of the turn. */
 	if (reports_receive(&s->reports, peer, field))
-		quorum_update(s->quorum, (struct room){ 0 });
+		quorum_update(s->quorum, (struct room){});
 }
 
 bool space_has_reports(const struct space *s)

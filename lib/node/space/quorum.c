@@ -89,7 +89,7 @@ static int64_t best(const struct quorum *q, const struct survey *v, uint64_t set
 static const char *best_successor(const struct quorum *q, const struct survey *v)
 {
 	uint64_t current = consensus_view(q->ctx.consensus)->commit, most_match = 0;
-	const char *name = NULL;
+	const char *name = nullptr;
 	int64_t most = 0;
 
 	for (uint32_t i = 0; i < v->standing.members.count; i++) {
@@ -227,7 +227,7 @@ static void find_dispensable(struct quorum *q, const struct survey *v)
 		if (v->standing.match[i] && now_ns - v->standing.heard_ns[i] < outage_ns)
 			set |= UINT64_C(1) << i;
 	for (size_t position = 0; position < q->reports->count; position++) {
-		const struct member *m = view->leads ? members_find(&v->standing.members, q->reports->peer[position].name) : NULL;
+		const struct member *m = view->leads ? members_find(&v->standing.members, q->reports->peer[position].name) : nullptr;
 		size_t i = m ? (size_t)(m - v->standing.members.member) : 0;
 		bool is_level = m && v->standing.complete[i] >= view->commit;
 		uint64_t waited_ns = now_ns - q->commit_ns;

@@ -31,7 +31,7 @@ struct culprits {
 
 static struct culprits find_culprits(const struct space *s, struct space_write w)
 {
-	struct culprits c = { 0 };
+	struct culprits c = {};
 
 	for (const struct peer_report *p = s->reports.peer; p < s->reports.peer + s->reports.count; p++) {
 		if (!peer_lacks_room(p, w))

@@ -12,7 +12,7 @@ static struct peer_report *find(struct reports *r, struct wire_text name)
 	for (size_t i = 0; i < r->count; i++)
 		if (wire_text_is(name, r->peer[i].name))
 			return &r->peer[i];
-	return NULL;
+	return nullptr;
 }
 
 /* --- Sending --- */
@@ -32,7 +32,7 @@ static int64_t plenty_bytes(const struct reports *r)
 
 void reports_put(struct reports *r, const char *peer, struct buf *message)
 {
-	const struct peer_report *p = r->count ? find(r, wire_text_of(peer)) : NULL;
+	const struct peer_report *p = r->count ? find(r, wire_text_of(peer)) : nullptr;
 	struct room room = capacity_room(r->capacity);
 
 	assert(room.state >= 0);
@@ -90,7 +90,7 @@ bool reports_receive(struct reports *r, struct wire_text name, const struct wire
 		return false;
 	if (is_new) {
 		p = &r->peer[r->count++];
-		*p = (struct peer_report){ 0 };
+		*p = (struct peer_report){};
 		memcpy(p->name, name.p, name.len);
 	}
 	wire_u64(&field[SNAPSHOT_ROOM], &snapshot);
@@ -128,7 +128,7 @@ int64_t reports_peer_snapshot_room(struct reports *r, const char *name)
 /* The peer may still have room for a short entry, such as a new leader's first.  So it gets one message per timeout. */
 bool reports_may_send_entries(struct reports *r, const char *peer)
 {
-	struct peer_report *p = r->count ? find(r, wire_text_of(peer)) : NULL;
+	struct peer_report *p = r->count ? find(r, wire_text_of(peer)) : nullptr;
 
 	if (!p || p->room.log)
 		return true;

@@ -146,7 +146,7 @@ bool snapshot_gate_may_write(struct snapshot_gate *g, uint64_t received, size_t 
 static void note_result(struct snapshot_gate *g, struct snapshot_retry *retry, uint64_t bytes, bool complete)
 {
 	if (complete) {
-		*retry = (struct snapshot_retry){ 0 };
+		*retry = (struct snapshot_retry){};
 		return;
 	}
 	retry->earliest_ns = g->ctx.env->now_ns + RETRY_LEAST_NS;
@@ -169,6 +169,6 @@ void snapshot_gate_ended(struct snapshot_gate *g, uint64_t estimate, uint64_t by
 	if (!complete)
 		return;
 	/* The state is another one now. */
-	g->take = (struct snapshot_retry){ 0 };
+	g->take = (struct snapshot_retry){};
 	memory_forget_offered_snapshot(g->capacity->memory);
 }

@@ -75,7 +75,7 @@ enum space_verdict verdict_of_write(const struct capacity *c, const struct quoru
 /* A follower that the quorum needs takes the risk of the entries in flight. */
 int64_t verdict_entries_cost(const struct capacity *c, const struct reports *reports, size_t bytes)
 {
-	return 2 * (int64_t)bytes + (reports_self_is_dispensable(reports) ? capacity_in_flight(c, (struct space_batch){ 0 }) : 0);
+	return 2 * (int64_t)bytes + (reports_self_is_dispensable(reports) ? capacity_in_flight(c, (struct space_batch){}) : 0);
 }
 
 /* Once the log has filled the disk, no snapshot can arrive to replace it.  So a follower stops earlier if it may. */

@@ -14,7 +14,7 @@ static struct node *starting_node;
 
 void announce_send(struct node *node, struct wire_text dest, const char *fields)
 {
-	struct buf line = { 0 };
+	struct buf line = {};
 
 	wire_begin(&line, node->env.id, node->env.id_len, dest.p, dest.len);
 	buf_puts(&line, fields);
@@ -84,7 +84,7 @@ static void announce_failure(enum exit_status status, const char *message)
 			announce_data(node, wire_text_of(options->members[i]));
 	announce_to_netfault(node);
 	/* socat drops the unread output of a program that has failed. */
-	nanosleep(&(struct timespec){ .tv_nsec = LINGER_NS }, NULL);
+	nanosleep(&(struct timespec){ .tv_nsec = LINGER_NS }, nullptr);
 }
 
 void announce_starting(struct node *node)
@@ -97,5 +97,5 @@ void announce_starting(struct node *node)
 
 void announce_started(void)
 {
-	err_observe(NULL);
+	err_observe(nullptr);
 }

@@ -22,14 +22,14 @@ struct damaged {
 	int error;
 	struct store_report report;
 	struct folder folder;
-	char *initial;                  /* the stored members, or NULL if they are lost */
+	char *initial;                  /* the stored members, or nullptr if they are lost */
 	struct evidence *evidence;
 
 	struct members peers;           /* all known names, with this node's */
 	uint64_t damaged_peers;         /* a bit per position */
 	char leader[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t leader_since_ns, leader_seen_ns;
-	const char *objection;          /* to that leader, or NULL */
+	const char *objection;          /* to that leader, or nullptr */
 	struct buf refusal;             /* why the node has not rejoined a stable leader, or empty */
 
 	uint64_t started_ns;            /* 0 before the first turn */
@@ -66,7 +66,7 @@ static void add_peers(struct damaged *d, const char *list)
 static void send_polls(struct node *node)
 {
 	const struct members *peers = &node->damaged->peers;
-	struct buf body = { 0 };
+	struct buf body = {};
 
 	buf_puts(&body, "\"type\":\"status\",\"msg_id\":");
 	buf_u64(&body, node->damaged->poll_id);
@@ -96,7 +96,7 @@ static void add_recorded_members(void *ctx, struct wire_text record)
 	} else if (!memmem(record.p, record.len, VOTERS_FIELD, strlen(VOTERS_FIELD))) {
 		return;
 	}
-	config = json_loadb(record.p, record.len, 0, NULL);
+	config = json_loadb(record.p, record.len, 0, nullptr);
 	if (members_read(config, &members))
 		add_members(node->damaged, &members);
 	json_decref(config);
@@ -125,7 +125,7 @@ static void add_loaded_members(struct node *node, struct damaged *d)
 void damaged_begin(struct node *node, int error, const struct store_report *report)
 {
 	const struct node_options *options = node->env.options;
-	const char *initial = storage_is_open(node->storage) ? store_cluster(storage_store(node->storage)) : NULL;
+	const char *initial = storage_is_open(node->storage) ? store_cluster(storage_store(node->storage)) : nullptr;
 	struct store_report problem;
 	struct damaged *d;
 
@@ -136,7 +136,7 @@ void damaged_begin(struct node *node, int error, const struct store_report *repo
 	d = node->damaged = must_calloc(1, sizeof(*d));
 	d->error = error;
 	d->report = *report;
-	d->initial = initial ? must_strdup(initial) : NULL;
+	d->initial = initial ? must_strdup(initial) : nullptr;
 	add_peer(d, wire_text_of(node->env.id));
 	if (node->loading)
 		add_loaded_members(node, d);
@@ -156,7 +156,7 @@ void damaged_release(struct node *node)
 	buf_release(&node->damaged->refusal);
 	free(node->damaged->initial);
 	free(node->damaged);
-	node->damaged = NULL;
+	node->damaged = nullptr;
 }
 
 /* --- Lines --- */
@@ -206,7 +206,7 @@ json_t *damaged_status(const struct node *node)
 	uint64_t id = damaged_cluster_id(node);
 
 	return json_pack("{s:s, s:s, s:i, s:o*, s:s, s:n, s:o, s:[], s:o, s:{s:I}}", "type", "status_ok", "id", node->env.id,
-			 "understands", NODE_VERSION, "cluster_id", identity_is_id(id) ? json_integer((json_int_t)id) : NULL,
+			 "understands", NODE_VERSION, "cluster_id", identity_is_id(id) ? json_integer((json_int_t)id) : nullptr,
 			 "role", "damaged", "leader", "voters", members_names(&d->peers, true),
 			 "learners", "repairing", repair_json(d->report.text),
 			 "counters", "damaged_files", (json_int_t)node->counters.damaged_files);
@@ -230,7 +230,7 @@ static void reply_with_status(struct node *node, const struct origin *to)
 static void refuse(struct node *node, const struct origin *to)
 {
 	json_t *finding = repair_json(node->damaged->report.text);
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	buf_printf(&text, "node '%s' is damaged, and waits for a leader to rejoin: %s%c", node->env.id, json_string_value(finding), 0);
 	outbox_reply_unavailable(node->outbox, to, REASON_DAMAGED, text.at);
@@ -240,7 +240,7 @@ static void refuse(struct node *node, const struct origin *to)
 
 static void receive_reply(struct node *node, const struct wire_line *line)
 {
-	json_t *body = json_loadb(line->body.p, line->body.len, 0, NULL);
+	json_t *body = json_loadb(line->body.p, line->body.len, 0, nullptr);
 	uint64_t id = 0;
 
 	wire_u64(&line->in_reply_to, &id);
@@ -327,7 +327,7 @@ static void move_aside(struct node *node, char **initial)
 	warn("node '%s' is moving its damaged files aside, and rejoins the cluster of leader '%s'", node->env.id, d->leader);
 	rejoin_move_files(&d->folder);
 	*initial = d->initial;
-	d->initial = NULL;
+	d->initial = nullptr;
 	damaged_release(node);
 }
 

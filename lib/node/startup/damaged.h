@@ -25,10 +25,10 @@ void damaged_receive(struct node *, const struct wire_line *);
 json_t *damaged_status(const struct node *);
 /* Returns no valid id if the damage has hit that record. */
 uint64_t damaged_cluster_id(const struct node *);
-/* Returns true once the files are moved aside.  It then sets *initial to the stored members or NULL, which the caller frees. */
+/* Returns true once the files are moved aside.  It then sets *initial to the stored members or nullptr, which the caller frees. */
 bool damaged_turn(struct node *, char **initial);
 uint64_t damaged_deadline(const struct node *);
-__attribute__((noreturn))
+[[noreturn]]
 void damaged_give_up(const struct node *);
 void damaged_release(struct node *);
 

@@ -43,7 +43,7 @@ int directory_try_open(struct node *node, const char *members, struct store_repo
 	if (!o->data && strchr(id, '/'))
 		die_usage("node '%s' needs --data because its name contains a slash", id);
 	if (o->is_volatile) {
-		options.dir = NULL;
+		options.dir = nullptr;
 		warn("node '%s' keeps its state only in memory: "
 		     "its votes and acknowledged writes are lost when it exits", id);
 	}
@@ -87,10 +87,10 @@ char *directory_format_members(const char *const *names, size_t count)
 
 void directory_parse_members(const char *text, struct members *all)
 {
-	json_t *list = json_loads(text, JSON_DECODE_ANY, NULL), *name;
+	json_t *list = json_loads(text, JSON_DECODE_ANY, nullptr), *name;
 	size_t i;
 
-	*all = (struct members){ 0 };
+	*all = (struct members){};
 	json_array_foreach(list, i, name) {
 		struct member *m = &all->member[all->count];
 

@@ -16,8 +16,8 @@ void directory_set_node_id(struct node *, const char *id);
 bool directory_has_log(const struct node *);
 /* The path that the options or the node's name give.  It is valid until the next call. */
 const char *directory_path(const struct node *);
-/* Opens or creates the directory.  `members` is the text to store or to expect; NULL accepts any.  The second form exits on failure. */
-__attribute__((warn_unused_result))
+/* Opens or creates the directory.  `members` is the text to store or to expect; nullptr accepts any.  The second form exits on failure. */
+[[nodiscard]]
 int directory_try_open(struct node *, const char *members, struct store_report *);
 void directory_open(struct node *, const char *members);
 /* The initial members of the open directory; none for a joiner, and while the node rejoins.  Exits if the list lacks this node. */

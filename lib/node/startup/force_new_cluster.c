@@ -32,7 +32,7 @@ enum { COPY_BYTES = 1 << 20 };
 
 /* --- The copy --- */
 
-__attribute__((noreturn))
+[[noreturn]]
 static void cannot(const char *what, const char *path)
 {
 	die(EXIT_SYSTEM, "cannot %s '%s': %s", what, path, strerror(errno));
@@ -170,7 +170,7 @@ void startup_force_new_cluster(struct node *n)
 		die(EXIT_USAGE, "cannot create a new cluster from '%s': the directory has no log", dir);
 	if (aside_is_marked(dir))
 		die(EXIT_USAGE, "cannot create a new cluster from '%s': its node is rejoining, and may lack most of the data", dir);
-	directory_open(n, NULL);
+	directory_open(n, nullptr);
 	load_begin(n, &null_machine, &snapshot_offset);
 	while (!load_some(n, true))
 		;

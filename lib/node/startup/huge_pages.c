@@ -30,7 +30,7 @@ static void *touch(void *arg)
 
 	(void)madvise(step->at, step->len, MADV_POPULATE_WRITE);
 	free(step);
-	return NULL;
+	return nullptr;
 }
 
 /* Requests huge pages for the range.  `large`: the whole range will be used, so it is populated in advance. */
@@ -44,7 +44,7 @@ static void grown(char *at, size_t len, bool large)
 		return;
 	step = must_malloc(sizeof(*step));
 	*step = (struct step){ at, len };
-	if (pthread_create(&thread, NULL, touch, step))
+	if (pthread_create(&thread, nullptr, touch, step))
 		free(step);
 	else
 		pthread_detach(thread);
@@ -75,6 +75,6 @@ void huge_pages_stop(struct huge_pages *h)
 	if (h->end && h->end > h->start)
 		(void)madvise(h->start, (size_t)(h->end - h->start), MADV_NOHUGEPAGE);
 	pool_use_huge_pages(false);
-	h->end = NULL;
+	h->end = nullptr;
 	h->until_index = 0;
 }

@@ -9,7 +9,7 @@ struct node_options;
 struct huge_pages {
 	unsigned turns, steps;          /* calls of huge_pages_grow, and how often the heap has grown */
 	char *start;                    /* the end of the heap before huge pages were requested */
-	char *end;                      /* of the heap, at the last call; NULL: huge pages are not in use */
+	char *end;                      /* of the heap, at the last call; nullptr: huge pages are not in use */
 	uint64_t until_index;           /* the last entry that was loaded at the start, until it is applied; else 0 */
 };
 

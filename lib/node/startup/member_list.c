@@ -5,7 +5,7 @@
 
 void member_list_put(struct buf *text, const struct members *members)
 {
-	struct buf list = { 0 };
+	struct buf list = {};
 
 	for (uint32_t i = 0; i < members->count; i++)
 		buf_printf(&list, "%s%s", i ? "," : "", members->member[i].name);
@@ -45,7 +45,7 @@ static uint32_t count_common(const struct members *listed, const struct members 
 	uint32_t common = 0;
 
 	for (uint32_t i = 0; i < listed->count; i++)
-		common += members_find(current, listed->member[i].name) != NULL;
+		common += members_find(current, listed->member[i].name) != nullptr;
 	return common;
 }
 
@@ -113,7 +113,7 @@ const char *member_list_check(struct node *node)
 
 	consensus_standing(node->consensus, &standing);
 	if (member_list_fits(node, &standing.members))
-		return NULL;
+		return nullptr;
 	error->len = 0;
 	if (nodes_option_fits(node, &standing.members))
 		explain_init(node, &standing.members);

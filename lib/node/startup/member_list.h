@@ -8,10 +8,10 @@
 
 /* True if the lists of the last init and of --nodes suit a cluster that has these members. */
 bool member_list_fits(const struct node *, const struct members *current);
-/* Compares the lists with the stored members.  Returns NULL, or the mismatch and its remedy, which is in node->init.error. */
+/* Compares the lists with the stored members.  Returns nullptr, or the mismatch and its remedy, which is in node->init.error. */
 const char *member_list_check(struct node *);
 /* Exits with that mismatch, followed by the hint. */
-__attribute__((noreturn))
+[[noreturn]]
 void member_list_refuse(struct node *, const char *hint);
 /* Appends a space and the names as one shell word. */
 void member_list_put(struct buf *text, const struct members *);

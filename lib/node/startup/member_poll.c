@@ -59,7 +59,7 @@ void member_poll_begin(struct node *node)
 void member_poll_release(struct node *node)
 {
 	free(node->member_poll);
-	node->member_poll = NULL;
+	node->member_poll = nullptr;
 }
 
 /* --- Lines --- */
@@ -71,7 +71,7 @@ static uint64_t number_of(const json_t *status, const char *name)
 
 static bool confirms(const struct node *node, const struct wire_line *line)
 {
-	json_t *status = json_loadb(line->body.p, line->body.len, 0, NULL);
+	json_t *status = json_loadb(line->body.p, line->body.len, 0, nullptr);
 	uint64_t commit = later(consensus_loaded_commit(node->consensus), apply_index(node->apply));
 	struct members members;
 	bool is_witness;
@@ -113,7 +113,7 @@ static void put_wait(const struct node *node, struct buf *text)
 void member_poll_receive(struct node *node, const struct wire_line *line)
 {
 	struct origin from = { .src = line->src, .msg_id = line->msg_id.json };
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	if (wire_text_is(line->type, "hello")) {
 		announce_data(node, line->src);
@@ -154,7 +154,7 @@ static void send_polls(struct node *node)
 
 static void log_wait(struct node *node)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	put_wait(node, &text);
 	warn("%s", text.at);

@@ -20,7 +20,7 @@ void member_poll_receive(struct node *, const struct wire_line *);
 bool member_poll_turn(struct node *);
 uint64_t member_poll_deadline(const struct node *);
 /* Exits, also at the end of the input. */
-__attribute__((noreturn))
+[[noreturn]]
 void member_poll_give_up(struct node *);
 void member_poll_release(struct node *);
 

@@ -18,7 +18,7 @@
 /* Sends `begin`, followed by "STATUS=node 'ID' " and `what`. */
 static void send_status(const struct node_env *env, const char *begin, const char *what)
 {
-	const char *name = env->options->lockstep ? NULL : getenv("NOTIFY_SOCKET");
+	const char *name = env->options->lockstep ? nullptr : getenv("NOTIFY_SOCKET");
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	size_t len = name ? strlen(name) : 0;
 	char text[6 * sizeof(env->id) + 256], id[6 * sizeof(env->id) + 1];

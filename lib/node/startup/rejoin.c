@@ -134,8 +134,8 @@ void rejoin_receive(struct node *node, const struct wire_line *line)
 
 	if (!wire_text_is(line->type, "status_ok") || !wire_text_is(line->src, view->leader))
 		return;
-	status = json_loadb(line->body.p, line->body.len, 0, NULL);
-	self = members_read(status, &members) ? members_find(&members, node->env.id) : NULL;
+	status = json_loadb(line->body.p, line->body.len, 0, nullptr);
+	self = members_read(status, &members) ? members_find(&members, node->env.id) : nullptr;
 	if (!self || self->voter || r->demoted_epoch != view->epoch)
 		r->demoted_index = 0;
 	if (self && !self->voter && !r->demoted_index)

@@ -169,7 +169,7 @@ static int scan_record(void *ctx, const char *json, size_t len, struct store_pos
 /* Scans the log into *found.  Returns true if the directory has a snapshot. */
 static bool scan_directory(struct node *n, struct found *found, bool allows_damage)
 {
-	struct store_report torn, report = { 0 };
+	struct store_report torn, report = {};
 	uint64_t index, bytes;
 	int rc = store_replay(storage_store(n->storage), scan_record, found, &torn, &report);
 
@@ -192,8 +192,8 @@ static void write_lines(struct store_writer *w, struct buf *lines)
 /* Writes a snapshot header that both protocols can read.  The cluster has no id yet, so the restore id stands in. */
 static void add_header(struct node *n, struct buf *lines, const struct backup_head *head)
 {
-	struct members first = { 0 };
-	struct buf json = { 0 };
+	struct members first = {};
+	struct buf json = {};
 
 	directory_initial_members(n, &first);
 	buf_printf(&json, "{\"last_included_index\":%" PRIu64 ",\"last_included_term\":1,", head->index);
@@ -208,7 +208,7 @@ static void write_directory(struct node *n, struct file *f, const struct backup_
 {
 	struct store_writer *w;
 	struct store_report report;
-	struct buf lines = { 0 };
+	struct buf lines = {};
 	struct wire_text json;
 	uint64_t bytes;
 
@@ -284,8 +284,8 @@ static bool was_restored_from(const struct node *n, struct file *f, uint64_t clu
 
 static bool has_begun(struct node *n, struct file *f, const char *members)
 {
-	struct store_report report = { 0 };
-	struct found found = { 0 };
+	struct store_report report = {};
+	struct found found = {};
 	bool snapshot;
 	int rc;
 
@@ -311,7 +311,7 @@ static bool has_begun(struct node *n, struct file *f, const char *members)
 /* The event loop cannot handle a signal while a pipe blocks.  A restore may be killed at any point. */
 static void allow_signal(int sig, struct sigaction *old)
 {
-	sigaction(sig, NULL, old);
+	sigaction(sig, nullptr, old);
 	if (old->sa_handler != SIG_IGN)
 		signal(sig, SIG_DFL);
 }
@@ -320,7 +320,7 @@ void restore_directory(struct node *n, const char *members)
 {
 	struct file f;
 	struct backup_head head;
-	struct found found = { 0 };
+	struct found found = {};
 	struct sigaction term, interrupt;
 
 	allow_signal(SIGTERM, &term);
@@ -334,6 +334,6 @@ void restore_directory(struct node *n, const char *members)
 			write_directory(n, &f, &head);
 		storage_close(n->storage);
 	}
-	sigaction(SIGTERM, &term, NULL);
-	sigaction(SIGINT, &interrupt, NULL);
+	sigaction(SIGTERM, &term, nullptr);
+	sigaction(SIGINT, &interrupt, nullptr);
 }

@@ -17,7 +17,7 @@
 void startup_reply_to_init(struct node *node, const struct origin *from)
 {
 	if (node->loading || node->damaged || node->member_poll)
-		queue_push(&node->init.requests, 0, from, (struct wire_text){ 0 });
+		queue_push(&node->init.requests, 0, from, (struct wire_text){});
 	else if (wire_text_is(from->src, "net") && consensus_is_empty(node->consensus))
 		outbox_reply(node->outbox, from, TEXT("\"type\":\"init_ok\",\"empty\":true"));
 	else
@@ -36,7 +36,7 @@ static void reply_to_pending_inits(struct node *node)
 static void start_serving(struct node *node)
 {
 	free(node->init.other_nodes);
-	node->init.other_nodes = NULL;
+	node->init.other_nodes = nullptr;
 	announce_started();
 	node->serving = true;
 	requests_start(node->requests);
@@ -88,8 +88,8 @@ static int ignore_record(void *ctx, const char *json, size_t len, struct store_p
 /* The log names no members.  Unless that is damage, the first start was interrupted, and the node waits for an init. */
 static void close_without_members(struct node *node)
 {
-	struct store_report torn, report = { 0 };
-	int rc = store_replay(storage_store(node->storage), ignore_record, NULL, &torn, &report);
+	struct store_report torn, report = {};
+	int rc = store_replay(storage_store(node->storage), ignore_record, nullptr, &torn, &report);
 
 	if (rc) {
 		damaged_begin(node, rc, &report);
@@ -105,12 +105,12 @@ static bool is_joiner(const struct node *node)
 	return node->env.options->join || node->init.is_unlisted;
 }
 
-/* The text of the initial members, which the caller frees.  NULL: the directory has to supply it. */
+/* The text of the initial members, which the caller frees.  nullptr: the directory has to supply it. */
 static char *initial_text(const struct node *node, const char *const *members, size_t count)
 {
 	if (is_joiner(node))
 		return must_strdup(DIRECTORY_JOINER);
-	return count ? directory_format_members(members, count) : NULL;
+	return count ? directory_format_members(members, count) : nullptr;
 }
 
 /* --nodes may name the current members in place of the initial ones, which only the loaded directory can show. */
@@ -122,7 +122,7 @@ static int open_despite_nodes(struct node *node, const char *named, struct store
 	init->nodes_mismatch = *report;
 	free(init->other_nodes);
 	init->other_nodes = must_strdup(named);
-	rc = directory_try_open(node, NULL, report);
+	rc = directory_try_open(node, nullptr, report);
 	if (!rc && !store_cluster(storage_store(node->storage)))
 		node_die(STORE_EOTHER, "%s", init->nodes_mismatch.text);
 	return rc;
@@ -131,7 +131,7 @@ static int open_despite_nodes(struct node *node, const char *named, struct store
 static void open_directory(struct node *node, const char *initial)
 {
 	const struct node_options *o = node->env.options;
-	struct store_report report = { 0 };
+	struct store_report report = {};
 	int rc;
 
 	rejoin_detect(node);
@@ -203,7 +203,7 @@ static const char *check_late_init(struct node *node, const struct startup_reque
 	if (!why || !request->from_netfault || node->counters.lines != 1)
 		return why;
 	member_poll_begin(node);
-	return NULL;
+	return nullptr;
 }
 
 const char *startup_init(struct node *node, const struct startup_request *request)
@@ -228,11 +228,11 @@ const char *startup_init(struct node *node, const struct startup_request *reques
 		init->members = directory_format_members(request->members, request->count);
 	}
 	if (node->loading || node->damaged || node->member_poll)
-		return NULL;
+		return nullptr;
 	if (node->serving)
 		return check_late_init(node, request);
 	open_node(node, request->members, request->count);
-	return NULL;
+	return nullptr;
 }
 
 /* --- Options --- */
@@ -247,7 +247,7 @@ static bool began_with(struct node *node, const char *const *members)
 	if (!directory_has_log(node))
 		return false;
 	text = directory_format_members(members, node->env.options->member_count);
-	directory_open(node, NULL);
+	directory_open(node, nullptr);
 	stored = store_cluster(storage_store(node->storage));
 	same = stored && !strcmp(stored, text);
 	storage_close(node->storage);

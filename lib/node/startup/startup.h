@@ -23,7 +23,7 @@ struct startup_request {
 /* Starts the node if the options and the directory suffice.  Otherwise the node waits for an init. */
 void startup_begin(struct node *);
 /*
- * Starts the node with the name and the members of an init, or checks them if it has started.  Returns NULL, or the text of
+ * Starts the node with the name and the members of an init, or checks them if it has started.  Returns nullptr, or the text of
  * the mismatch, which is valid until the next call.
  */
 const char *startup_init(struct node *, const struct startup_request *);

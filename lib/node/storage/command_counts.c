@@ -10,7 +10,7 @@
 void command_counts_release(struct command_counts *c)
 {
 	free(c->point);
-	*c = (struct command_counts){ 0 };
+	*c = (struct command_counts){};
 }
 
 /* The number of points up to and including this index. */

@@ -128,13 +128,13 @@ struct wire_text storage_cached_entry(const struct storage *s, uint64_t index)
 	if (log_cached(&s->log, index))
 		return log_text(&s->log, index);
 	if (!window_has(&s->window, index))
-		return (struct wire_text){ 0 };
+		return (struct wire_text){};
 	return s->window.command[index % WINDOW_ENTRIES];
 }
 
 static struct wire_text read_entry(struct storage *s, uint64_t index, bool is_needed)
 {
-	struct store_damage damage = { 0 };
+	struct store_damage damage = {};
 	bool is_intact = window_has(&s->window, index) || read_window(s, index, &damage);
 
 	if (is_intact && !s->window.count)
@@ -146,7 +146,7 @@ static struct wire_text read_entry(struct storage *s, uint64_t index, bool is_ne
 	if (s->window.count)
 		return s->window.command[index % WINDOW_ENTRIES];
 	s->unreadable = later(s->unreadable, index);
-	return (struct wire_text){ 0 };
+	return (struct wire_text){};
 }
 
 struct wire_text storage_entry(struct storage *s, uint64_t index)

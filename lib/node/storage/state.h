@@ -33,7 +33,7 @@ struct scrubber {
 struct storage {
 	const struct node_env *env;
 	const struct storage_hooks *hooks;
-	struct store *store;            /* NULL while the directory is closed */
+	struct store *store;            /* nullptr while the directory is closed */
 	struct log log;                 /* the cached commands, and the positions of the others */
 	struct window window;
 	struct command_counts commands;

@@ -54,7 +54,7 @@ void storage_free(struct storage *);
 void storage_clear(struct storage *);
 
 /* Opens and locks the data directory.  Returns 0, or an error of the store. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int storage_open(struct storage *, const struct store_options *, struct store_report *);
 bool storage_is_open(const struct storage *);
 /* Closes the directory without a flush.  It may be opened again, unless entries were loaded or appended. */
@@ -119,11 +119,11 @@ uint64_t storage_commands_between(const struct storage *, uint64_t after, uint64
  * storage.  Exits if the entry cannot be read.
  */
 struct wire_text storage_entry(struct storage *, uint64_t index);
-/* The same, but if the entry is damaged, this reports that and returns a NULL text. */
+/* The same, but if the entry is damaged, this reports that and returns a null text. */
 struct wire_text storage_entry_if_intact(struct storage *, uint64_t index);
 /* The highest index for which that has happened, or 0. */
 uint64_t storage_unreadable_index(const struct storage *);
-/* As storage_entry, without reading the disk.  The text is NULL if the entry is not in memory. */
+/* As storage_entry, without reading the disk.  The text is nullptr if the entry is not in memory. */
 struct wire_text storage_cached_entry(const struct storage *, uint64_t index);
 /* Limits the cache.  Entries up to `applied` are evicted first, and those after storage_persisted never are. */
 void storage_evict(struct storage *, uint64_t applied);

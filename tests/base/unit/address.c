@@ -49,7 +49,7 @@ static void what_is_no_address_is_told_the_form(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
 		struct address a;
-		const char *why = NULL;
+		const char *why = nullptr;
 
 		if (!address_parse(&a, bad[i].text, &why))
 			fail_msg("'%s' is an address", bad[i].text);
@@ -64,5 +64,5 @@ int main(void)
 		cmocka_unit_test(what_is_no_address_is_told_the_form),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -19,20 +19,20 @@ static void expect(const char *saved, size_t len, const char *typed)
 
 	assert_true(text_room(len) <= sizeof out);
 	for (size_t cut = 0; cut <= len; cut++) {
-		struct text_decoder t = { 0 };
+		struct text_decoder t = {};
 		size_t n = cut ? text_decode(&t, out, saved, cut) : 0;
 
 		n += cut < len ? text_decode(&t, out + n, saved + cut, len - cut) : 0;
-		n += text_decode(&t, out + n, NULL, 0);
+		n += text_decode(&t, out + n, nullptr, 0);
 		assert_int_equal(n, strlen(typed));
 		assert_memory_equal(out, typed, n);
 	}
-	struct text_decoder t = { 0 };
+	struct text_decoder t = {};
 	size_t n = 0;
 
 	for (size_t i = 0; i < len; i++)
 		n += text_decode(&t, out + n, saved + i, 1);
-	n += text_decode(&t, out + n, NULL, 0);
+	n += text_decode(&t, out + n, nullptr, 0);
 	assert_int_equal(n, strlen(typed));
 	assert_memory_equal(out, typed, n);
 }
@@ -121,5 +121,5 @@ int main(void)
 		cmocka_unit_test(a_whole_file_is_decoded_too),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -23,9 +23,9 @@ static void splitmix_gives_the_reference_sequence(void **state)
 static void memory_counts_and_frees_all_that_it_owns(void **state)
 {
 	enum { BLOCKS = 20 };
-	struct memory m = { 0 };
-	char *block[BLOCKS] = { 0 };
-	size_t size[BLOCKS] = { 0 }, used = 0, peak = 0;
+	struct memory m = {};
+	char *block[BLOCKS] = {};
+	size_t size[BLOCKS] = {}, used = 0, peak = 0;
 	uint64_t seed = 1;
 
 	(void)state;
@@ -35,7 +35,7 @@ static void memory_counts_and_frees_all_that_it_owns(void **state)
 		assert_true(!size[i] || block[i][size[i] - 1] == (char)i);
 		if (!bytes)
 			memory_free(&m, block[i]);
-		block[i] = bytes ? memory_resize(&m, block[i], bytes, 1) : NULL;
+		block[i] = bytes ? memory_resize(&m, block[i], bytes, 1) : nullptr;
 		if (bytes)
 			memset(block[i], (int)i, bytes);
 		used += bytes - size[i];
@@ -68,7 +68,7 @@ static void a_scope_counts_against_the_limit_of_its_parent(void **state)
 static void an_array_that_cannot_grow_stays_as_it_is(void **state)
 {
 	struct memory m = { .max = 1000 };
-	uint32_t *array = NULL, room = 0, count = 0;
+	uint32_t *array = nullptr, room = 0, count = 0;
 
 	(void)state;
 	for (; MEMORY_RESERVE(&m, array, room, count + 1); count++)
@@ -82,8 +82,8 @@ static void an_array_that_cannot_grow_stays_as_it_is(void **state)
 
 static void an_index_yields_each_id_of_a_hash_once(void **state)
 {
-	struct memory m = { 0 };
-	struct index x = { 0 };
+	struct memory m = {};
+	struct index x = {};
 	uint32_t id, sum = 0;
 
 	(void)state;
@@ -99,7 +99,7 @@ static void an_index_yields_each_id_of_a_hash_once(void **state)
 static void a_numbering_survives_its_memory_limit(void **state)
 {
 	struct memory m = { .max = 100000 };
-	struct numbering n = { 0 };
+	struct numbering n = {};
 	uint64_t count = 0;
 
 	(void)state;
@@ -133,7 +133,7 @@ static void a_heap_keeps_its_order_and_reports_places(void **state)
 {
 	enum { TASKS = 40 };
 	static const struct heap_order order = { sizeof(struct task *), sooner, moved };
-	struct task tasks[TASKS] = { 0 }, *heap[TASKS];
+	struct task tasks[TASKS] = {}, *heap[TASKS];
 	size_t count = 0;
 	uint64_t seed = 2;
 
@@ -144,9 +144,9 @@ static void a_heap_keeps_its_order_and_reports_places(void **state)
 
 		t->due = splitmix_next(&seed) % 3 ? 1 + splitmix_next(&seed) % 50 : 0;
 		if (t->due)
-			heap_put(&order, NULL, heap, count, place, &t);
+			heap_put(&order, nullptr, heap, count, place, &t);
 		else
-			heap_remove(&order, NULL, heap, count--, place);
+			heap_remove(&order, nullptr, heap, count--, place);
 		for (size_t i = 0; i < count; i++)
 			assert_true(heap[i]->place == i && heap[i]->due && (!i || heap[(i - 1) / 2]->due <= heap[i]->due));
 	}
@@ -181,7 +181,7 @@ static void digits_end_at_the_bound_and_refuse_overflow(void **state)
 	uint64_t n;
 
 	(void)state;
-	assert_ptr_equal(digits_read(most, NULL, &n), most + 20);
+	assert_ptr_equal(digits_read(most, nullptr, &n), most + 20);
 	assert_true(n == UINT64_MAX);
 	assert_ptr_equal(digits_read(most, most + 2, &n), most + 2);
 	assert_int_equal(n, 18);
@@ -204,5 +204,5 @@ int main(void)
 		cmocka_unit_test(digits_end_at_the_bound_and_refuse_overflow),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -28,15 +28,15 @@ static void ring_refuses_invalid_lists(void **state)
 	struct ring *ring;
 
 	(void)state;
-	assert_int_equal(ring_new(&ring, algo, NULL, repeated, 2), RING_EINVAL);
-	assert_int_equal(ring_new(&ring, algo, NULL, unsorted, 2), RING_EINVAL);
-	assert_int_equal(ring_new(&ring, ring_algo_find("typo"), NULL, two, 2), RING_EINVAL);
-	assert_int_equal(ring_new(&ring, ring_algo_find("jump"), NULL, two, 2), RING_EINVAL);
+	assert_int_equal(ring_new(&ring, algo, nullptr, repeated, 2), RING_EINVAL);
+	assert_int_equal(ring_new(&ring, algo, nullptr, unsorted, 2), RING_EINVAL);
+	assert_int_equal(ring_new(&ring, ring_algo_find("typo"), nullptr, two, 2), RING_EINVAL);
+	assert_int_equal(ring_new(&ring, ring_algo_find("jump"), nullptr, two, 2), RING_EINVAL);
 	assert_int_equal(ring_state_init(&numbering, algo, two, 2, 0), RING_EINVAL);
 	for (size_t a = 0; (algo = ring_algo_at(a)); a++) {
-		assert_int_equal(ring_new(&ring, algo, NULL, two, 0), RING_EINVAL);
+		assert_int_equal(ring_new(&ring, algo, nullptr, two, 0), RING_EINVAL);
 		for (size_t i = 0; i < COUNT(beyond); i++) {
-			assert_int_equal(ring_new(&ring, algo, NULL, &beyond[i], 1), RING_EINVAL);
+			assert_int_equal(ring_new(&ring, algo, nullptr, &beyond[i], 1), RING_EINVAL);
 			assert_int_equal(ring_state_init(&numbering, algo, &beyond[i], 1, 0), RING_EINVAL);
 		}
 	}
@@ -72,10 +72,10 @@ static void ring_picks_for_any_number_of_replicas(void **state)
 	uint32_t owners[2];
 
 	(void)state;
-	assert_int_equal(ring_new(&ring, ring_algo_find("hrw"), NULL, two, 2), RING_OK);
+	assert_int_equal(ring_new(&ring, ring_algo_find("hrw"), nullptr, two, 2), RING_OK);
 	assert_int_equal(ring_picker_new(&picker, ring), RING_OK);
-	assert_int_equal(ring_pick(picker, 1, 0, NULL, owners, 0), 0);
-	assert_int_equal(ring_pick(picker, 1, 0, NULL, owners, 1000), 2);
+	assert_int_equal(ring_pick(picker, 1, 0, nullptr, owners, 0), 0);
+	assert_int_equal(ring_pick(picker, 1, 0, nullptr, owners, 1000), 2);
 	ring_picker_free(picker);
 	ring_free(ring);
 }
@@ -98,7 +98,7 @@ static void both_protocols_refuse_invalid_options(void **state)
 	raft[2].election_min_ns = paxos[2].election_min_ns = 0;
 	raft[3].election_max_ns = paxos[3].election_max_ns = 1;
 	raft[4].window_messages = paxos[4].window_messages = 0;
-	raft[5].id = paxos[5].id = NULL;
+	raft[5].id = paxos[5].id = nullptr;
 	raft_options_init(&raft[6], "a", many, COUNT(many));
 	paxos_options_init(&paxos[6], "a", many, COUNT(many));
 	for (size_t i = 0; i < COUNT(raft); i++) {
@@ -109,7 +109,7 @@ static void both_protocols_refuse_invalid_options(void **state)
 	assert_string_equal(paxos_options_wrong(&paxos[6]), "there are more than 64 members");
 }
 
-/* Programs written for 0.5.0 may pass these options, and do not check for NULL. */
+/* Programs written for 0.5.0 may pass these options, and do not check for nullptr. */
 static void both_protocols_accept_repeated_and_empty_names(void **state)
 {
 	static const struct { const char *voters[3]; uint32_t count; } lists[] = { { { "a", "b", "a" }, 3 }, { { "" }, 1 } };
@@ -245,5 +245,5 @@ int main(void)
 		cmocka_unit_test(fault_refuses_invalid_options_and_nodes),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

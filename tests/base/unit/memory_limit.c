@@ -137,7 +137,7 @@ static void version_1_counts_the_kernel_memory_that_sockets_explain(void **state
 static void the_share_applies_to_the_shared_limits_and_not_to_the_part(void **state)
 {
 	struct memory_limit whole, part;
-	struct rlimit data = { 0 }, space = { 0 };
+	struct rlimit data = {}, space = {};
 
 	(void)state;
 	assert_false(getrlimit(RLIMIT_DATA, &data) || getrlimit(RLIMIT_AS, &space));
@@ -171,6 +171,6 @@ int main(void)
 
 	if (chdir(parent ? parent : "/tmp") || !mkdtemp(directory) || chdir(directory))
 		return 1;
-	failures = cmocka_run_group_tests(tests, NULL, NULL);
+	failures = cmocka_run_group_tests(tests, nullptr, nullptr);
 	return chdir("..") || rmdir(directory) || failures;
 }

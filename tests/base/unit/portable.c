@@ -32,9 +32,9 @@ struct item {
 static void a_list_and_a_queue_equal_an_array_under_random_changes(void **state)
 {
 	struct item items[ITEMS], *item;
-	struct linked_list list = { 0 };
-	struct linked_queue queue = { 0 };
-	int present[ITEMS] = { 0 }, count = 0;
+	struct linked_list list = {};
+	struct linked_queue queue = {};
+	int present[ITEMS] = {}, count = 0;
 	uint64_t seed = 1;
 
 	(void)state;
@@ -69,7 +69,7 @@ static void equal_items_keep_their_order(void **state)
 	uint64_t seed = 2;
 
 	(void)state;
-	stable_sort(NULL, 0, sizeof(*items), sort_compare_u32);
+	stable_sort(nullptr, 0, sizeof(*items), sort_compare_u32);
 	for (uint32_t i = 0; i < SORTED; i++) {
 		items[i].key = xorshift_below(&seed, 10);
 		items[i].position = i;
@@ -81,7 +81,7 @@ static void equal_items_keep_their_order(void **state)
 
 static void a_pattern_treats_newlines_and_high_bytes_as_ordinary(void **state)
 {
-	static const char *const patterns[] = { "^a.c$", "x[0-9]+", NULL };
+	static const char *const patterns[] = { "^a.c$", "x[0-9]+", nullptr };
 
 	(void)state;
 	assert_true(pattern_any_matches(patterns, "a\nc"));
@@ -164,5 +164,5 @@ int main(void)
 		cmocka_unit_test(descriptors_are_closed_with_and_without_close_range),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

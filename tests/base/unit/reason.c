@@ -16,7 +16,7 @@ static void each_reason_is_read_as_it_was_written_whatever_the_text(void **state
 	(void)state;
 	for (enum wire_reason reason = REASON_NONE; reason != REASONS; reason++) {
 		const char *text = reason == REASON_NONE ? "reworded" : "disk full: misleading";
-		struct buf b = { 0 };
+		struct buf b = {};
 		struct wire_line line;
 
 		wire_refuse(&b, "n1", wire_text_of("c1"), wire_text_of("1"), (struct wire_failure){ WIRE_UNAVAILABLE, reason, text });
@@ -80,5 +80,5 @@ int main(void)
 		cmocka_unit_test(a_message_that_is_not_an_error_has_no_reason),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -89,7 +89,7 @@ static void mutated_lines_get_the_result_of_the_general_scan(void **state)
 
 static void large_and_deep_objects_are_left_to_the_general_scan(void **state)
 {
-	struct buf wide = { 0 }, deep = { 0 };
+	struct buf wide = {}, deep = {};
 
 	(void)state;
 	for (size_t count = 1; count <= 100; count++) {
@@ -118,5 +118,5 @@ int main(void)
 		cmocka_unit_test(large_and_deep_objects_are_left_to_the_general_scan),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -18,12 +18,12 @@
 
 enum { ORACLE_FLAGS = JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL };
 
-/* Scans without paths; fills *scan, unless it is NULL. */
+/* Scans without paths; fills *scan, unless it is nullptr. */
 static inline bool taken(const char *line, size_t len, struct json_scan *scan)
 {
 	struct json_scan unused;
 	char *copy = exact(line, len);
-	int rc = json_scan(scan ? scan : &unused, copy, len, NULL, 0, NULL);
+	int rc = json_scan(scan ? scan : &unused, copy, len, nullptr, 0, nullptr);
 
 	free(copy);
 	assert_true(rc == 0 || rc == -1);
@@ -32,7 +32,7 @@ static inline bool taken(const char *line, size_t len, struct json_scan *scan)
 
 static inline bool oracle_takes(const char *line, size_t len)
 {
-	json_t *root = json_loadb(line, len, ORACLE_FLAGS, NULL);
+	json_t *root = json_loadb(line, len, ORACLE_FLAGS, nullptr);
 	bool object = json_is_object(root);
 
 	json_decref(root);

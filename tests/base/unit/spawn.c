@@ -35,7 +35,7 @@ static void a_program_gets_its_directory_environment_and_descriptors(void **stat
 	(void)state;
 	setenv("WORD", "old", 1);
 	assert_prints((struct spawn){ SPAWN_SHELL("cat; pwd; echo $0 $WORD >&2", "name"), .directory = "/",
-				      .more = (char *[]){ variable, NULL }, .in = SPAWN_NULL, .err = STDOUT_FILENO },
+				      .more = (char *[]){ variable, nullptr }, .in = SPAWN_NULL, .err = STDOUT_FILENO },
 		      "/\nname new\n");
 }
 
@@ -58,17 +58,17 @@ static void a_failed_start_returns_its_errno_and_leaves_nothing(void **state)
 	struct spawned child;
 
 	(void)state;
-	assert_int_equal(spawn_process(&(struct spawn){ .argv = (char *[]){ missing, NULL } }, &child), ENOENT);
+	assert_int_equal(spawn_process(&(struct spawn){ .argv = (char *[]){ missing, nullptr } }, &child), ENOENT);
 	assert_int_equal(spawn_start(&(struct spawn){ SPAWN_SHELL(":"), .directory = "/dev/null" }, &child), ENOTDIR);
 	assert_int_equal(lowest_free_descriptor(), before);
-	assert_int_equal(wait(NULL), -1);
+	assert_int_equal(wait(nullptr), -1);
 }
 
 static void print_state(void *label)
 {
 	sigset_t mask;
 
-	sigprocmask(SIG_SETMASK, NULL, &mask);
+	sigprocmask(SIG_SETMASK, nullptr, &mask);
 	dprintf(STDOUT_FILENO, "%s: leader %d, blocks %d, ignores %d", (char *)label, getpgrp() == getpid(),
 		sigismember(&mask, SIGUSR1), signal(SIGPIPE, SIG_DFL) == SIG_IGN);
 }
@@ -81,7 +81,7 @@ static void a_function_runs_with_reset_signals_unless_they_are_kept(void **state
 	(void)state;
 	sigemptyset(&blocked);
 	sigaddset(&blocked, SIGUSR1);
-	sigprocmask(SIG_BLOCK, &blocked, NULL);
+	sigprocmask(SIG_BLOCK, &blocked, nullptr);
 	signal(SIGPIPE, SIG_IGN);
 	assert_prints((struct spawn){ .function = print_state, .with = label, .own_group = true },
 		      "child: leader 1, blocks 0, ignores 0");
@@ -98,5 +98,5 @@ int main(void)
 		cmocka_unit_test(a_function_runs_with_reset_signals_unless_they_are_kept),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

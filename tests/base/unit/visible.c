@@ -118,5 +118,5 @@ int main(void)
 		cmocka_unit_test(what_is_shown_stands_for_one_text_alone),
 	};
 
-	return cmocka_run_group_tests_name("visible", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("visible", tests, nullptr, nullptr);
 }

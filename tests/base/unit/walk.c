@@ -16,7 +16,7 @@ enum { DEEP = 1500 };
 static void assert_visits(const char *top, const char *expected)
 {
 	static const char marks[] = { [WALK_FILE] = '=', [WALK_ENTER] = '>', [WALK_LEAVE] = '<' };
-	struct buf visits = { 0 };
+	struct buf visits = {};
 	struct walk walk;
 
 	walk_init(&walk, top, WALK_ONE_DEVICE);
@@ -76,7 +76,7 @@ static void a_directory_that_cannot_be_listed_has_an_error_when_it_is_left(void 
 
 static void a_deep_tree_with_an_unreadable_directory_is_removed(void **state)
 {
-	struct buf path = { 0 };
+	struct buf path = {};
 
 	(void)state;
 	for (int i = 0; i < DEEP; i++) {
@@ -102,6 +102,6 @@ int main(void)
 
 	if (chdir(parent ? parent : "/tmp") || !mkdtemp(directory) || chdir(directory))
 		return 1;
-	failures = cmocka_run_group_tests(tests, NULL, NULL);
+	failures = cmocka_run_group_tests(tests, nullptr, nullptr);
 	return chdir("..") || rmdir(directory) || failures;
 }

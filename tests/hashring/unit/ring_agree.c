@@ -65,7 +65,7 @@ static size_t check(const struct ring_algo *algo, const struct fleet *f)
 {
 	static uint64_t hash[KEYS_MAX];
 	static uint32_t owner[KEYS_MAX];
-	struct ring_state state = { 0 };
+	struct ring_state state = {};
 	struct ring_conf conf = { .cpu = cpus[cpus_n - 1] };
 	struct ring_picker *picker;
 	struct ring *r;
@@ -85,7 +85,7 @@ static size_t check(const struct ring_algo *algo, const struct fleet *f)
 
 		ring_owner(r, &hash[i], 1, &alone);
 		ring_explain(r, hash[i], &why);
-		ring_pick(picker, hash[i], owner[i], NULL, several, 2);
+		ring_pick(picker, hash[i], owner[i], nullptr, several, 2);
 		if (alone != owner[i] || why.owner != owner[i] || several[0] != owner[i])
 			fail_msg("%s, %u nodes, hash %#llx: %u in a batch, %u alone, %u explained, %u with replicas",
 				 ring_algo_name(algo), f->n, (unsigned long long)hash[i], owner[i], alone, why.owner,
@@ -126,5 +126,5 @@ int main(void)
 	};
 
 	find_cpus();
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

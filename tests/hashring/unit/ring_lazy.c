@@ -47,7 +47,7 @@ static void look_up(struct ring *r, uint64_t hash, uint32_t want, struct lookup 
 	memset(result, 0, sizeof *result);
 	assert_int_equal(ring_picker_new(&picker, r), RING_OK);
 	ring_owner(r, &hash, 1, &result->owner);
-	result->replicas = ring_pick(picker, hash, result->owner, NULL, result->replica, want);
+	result->replicas = ring_pick(picker, hash, result->owner, nullptr, result->replica, want);
 	ring_explain(r, hash, &why);
 	result->point = why.point;
 	ring_picker_free(picker);
@@ -118,5 +118,5 @@ int main(void)
 	};
 
 	find_cpus();
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -35,7 +35,7 @@ static uint64_t number_at(const struct top *t, uint32_t i)
 
 	assert_in_range(t->key[i].len, 1, sizeof(text) - 1);
 	memcpy(text, t->text + t->key[i].at, t->key[i].len);
-	return strtoull(text, NULL, 10);
+	return strtoull(text, nullptr, 10);
 }
 
 static void counts_are_exact_while_all_keys_have_room(void **state)
@@ -76,7 +76,7 @@ static void counts_are_exact_while_all_keys_have_room(void **state)
 static void hot_keys_are_found_among_more_than_have_room(void **state)
 {
 	enum { HOT = 10, ADDED = 2 * TOP_KEYS_MAX };
-	uint64_t count[HOT] = { 0 };
+	uint64_t count[HOT] = {};
 	struct top t[2];
 
 	(void)state;
@@ -117,7 +117,7 @@ static void long_keys_are_bounded_too(void **state)
 		memcpy(text, &i, sizeof(i));
 		top_add(&t, &(struct ring_key){ text, LEN }, 1);
 		top_add(&t, &(struct ring_key){ (const uint8_t *)"hot", 3 }, 1);
-		top_add(&t, &(struct ring_key){ NULL, 0 }, 1);
+		top_add(&t, &(struct ring_key){ nullptr, 0 }, 1);
 		assert_in_range(t.text_len, 0, TOP_TEXT_BYTES_MAX + LEN + 3);
 	}
 	top_sort(&t);
@@ -138,5 +138,5 @@ int main(void)
 		cmocka_unit_test(long_keys_are_bounded_too),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

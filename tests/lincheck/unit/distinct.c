@@ -41,7 +41,7 @@ static void test_late_in_drain(void **state)
 		PUT(1, 10, 11), TAKE(1, 1, 20), { .kind = DISTINCT_EMPTY, .called = 1, .returned = 20 },
 		{ .kind = DISTINCT_EMPTY, .called = 5, .returned = 8 },
 	};
-	const struct distinct_options o = { 0 };
+	const struct distinct_options o = {};
 	struct distinct_result r;
 
 	(void)state;
@@ -53,7 +53,7 @@ static void test_late_in_drain(void **state)
 static void test_removed(void **state)
 {
 	static const uint32_t list[] = { 0, 1, 2, 3, 4, 5 };
-	const struct distinct_options o = { 0 };
+	const struct distinct_options o = {};
 	struct distinct_op ops[18];
 	struct distinct_result r;
 
@@ -131,5 +131,5 @@ int main(void)
 		cmocka_unit_test(a_memory_limit_never_causes_a_wrong_verdict),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -185,7 +185,7 @@ static inline void make_op(struct distinct_op *op, struct contents *c, uint32_t 
 /* Each operation lasts a while before and after its place in the order, and each call and return has a number of its own. */
 static inline void spread(struct history *h)
 {
-	uint32_t wide = 10 * (1 + draw(40)), called[OPS_MAX] = { 0 }, returned[OPS_MAX] = { 0 };
+	uint32_t wide = 10 * (1 + draw(40)), called[OPS_MAX] = {}, returned[OPS_MAX] = {};
 
 	for (uint32_t i = 0; i < h->count; i++) {
 		called[i] = 2 * OPS_MAX * (1000 + 100 * i - draw(wide)) + i;
@@ -339,7 +339,7 @@ static inline uint32_t check_agreement(decide *d, step *s, enum object object, u
 				       bool (*may_leave)(const struct history *, enum object))
 {
 	const struct distinct_options o = { .want_order = true };
-	uint32_t seen[4] = { 0 };
+	uint32_t seen[4] = {};
 
 	for (uint32_t i = 1; i <= SEEDS; i++) {
 		struct history h;

@@ -39,7 +39,7 @@ static void forms_are_json(void **unused)
 		{ "[1 #_ 2 3 #_ #_ 4 5 6 #_{:a 1} ; 7 ]\n]", "[1,3,6]" },
 		{ "#inst \"2020-01-01\"", "\"2020-01-01\"" },
 	};
-	struct edn e = { 0 };
+	struct edn e = {};
 
 	(void)unused;
 	for (size_t i = 0; i < COUNT(cases); i++) {
@@ -69,7 +69,7 @@ static void what_is_no_form_is_refused_with_its_place(void **unused)
 		{ "[#]", "a colon, backslash or # stands alone", 1 },
 		{ "[: 1]", "a colon, backslash or # stands alone", 1 },
 	};
-	struct edn e = { 0 };
+	struct edn e = {};
 
 	(void)unused;
 	for (size_t i = 0; i < COUNT(cases); i++) {
@@ -83,7 +83,7 @@ static void what_is_no_form_is_refused_with_its_place(void **unused)
 static void forms_are_not_nested_without_end(void **unused)
 {
 	char deep[4000];
-	struct edn e = { 0 };
+	struct edn e = {};
 
 	(void)unused;
 	memset(deep, '[', sizeof(deep));
@@ -100,5 +100,5 @@ int main(void)
 		cmocka_unit_test(forms_are_not_nested_without_end),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -103,5 +103,5 @@ int main(void)
 		cmocka_unit_test(operations_have_their_places),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

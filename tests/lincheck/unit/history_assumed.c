@@ -49,7 +49,7 @@ static void assert_refused(const struct history_options *o, bool foreign, const 
 
 static void a_read_of_a_key_says_that_pairs_are_keys_and_values(void **unused)
 {
-	struct history *h = history_with(&(struct history_options){ 0 }, false,
+	struct history *h = history_with(&(struct history_options){}, false,
 					 LINE(1, invoke, write, "[7,[1,2]]") "\n" LINE(1, ok, write, "[7,[1,2]]") "\n"
 					 LINE(2, invoke, cas, "[8,[1,2]]") "\n" LINE(1, invoke, read, "[7,null]") "\n"
 					 LINE(1, ok, read, "[7,[1,2]]") "\n" LINE(2, info, cas, "null"));
@@ -85,7 +85,7 @@ static void else_pairs_are_values(void **unused)
 
 	(void)unused;
 	for (size_t i = 0; i < COUNT(lines); i++) {
-		struct history *h = history_with(&(struct history_options){ 0 }, i < 4, lines[i]);
+		struct history *h = history_with(&(struct history_options){}, i < 4, lines[i]);
 		uint32_t count;
 
 		assert_false(history_assumed(h).keys);
@@ -103,7 +103,7 @@ static void what_nothing_decides_is_refused_but_for_an_option(void **unused)
 	struct history *h;
 
 	(void)unused;
-	assert_refused(&(struct history_options){ 0 }, true, lines, 4,
+	assert_refused(&(struct history_options){}, true, lines, 4,
 		       "[a,b] may be [key,value] or a plain value: use --pairs key or --pairs value");
 	h = history_with(&(struct history_options){ .pairs = HISTORY_PAIRS_KEY }, true, lines);
 	assert_string_equal(history_key(h, 0), "7");
@@ -116,10 +116,10 @@ static void what_nothing_decides_is_refused_but_for_an_option(void **unused)
 static void a_wrong_line_that_waited_is_named(void **unused)
 {
 	(void)unused;
-	assert_refused(&(struct history_options){ 0 }, false,
+	assert_refused(&(struct history_options){}, false,
 		       LINE(1, invoke, write, "[7,1]") "\n" LINE(1, invoke, write, "[7,1]") "\n" LINE(2, invoke, read, "[7,null]"), 2,
 		       "process 1 invokes an operation before completing the one on line 1");
-	assert_refused(&(struct history_options){ 0 }, false, LINE(2, invoke, read, "[7,null]") "\n" LINE(1, invoke, write, "7"), 2,
+	assert_refused(&(struct history_options){}, false, LINE(2, invoke, read, "[7,null]") "\n" LINE(1, invoke, write, "7"), 2,
 		       "the value is not [key,value], unlike earlier values: see --pairs");
 }
 
@@ -136,7 +136,7 @@ static void null_is_a_value_where_keys_begin_with_it(void **unused)
 		uint32_t count;
 		const struct lin_op *op;
 
-		h = history_with(&(struct history_options){ .initial = foreign ? NULL : "null" }, foreign, lines);
+		h = history_with(&(struct history_options){ .initial = foreign ? nullptr : "null" }, foreign, lines);
 		op = history_ops(h, 0, &count);
 		assert_int_equal(count, 2);
 		assert_int_equal(op[0].from, LIN_MISSING);
@@ -180,7 +180,7 @@ static void a_cas_that_failed_for_no_known_reason_says_what_the_option_says(void
 {
 	static const char lines[] = LINE(1, invoke, cas, "[1,2]") "\n" LINE(1, fail, cas, "[1,2]") "\n"
 				    LINE(1, invoke, cas, "[1,2]") "\n{`process`:1,`type`:`fail`,`f`:`cas`,`error`:`no-connection`}";
-	struct history *h = history_with(&(struct history_options){ 0 }, true, lines);
+	struct history *h = history_with(&(struct history_options){}, true, lines);
 	uint32_t count;
 
 	(void)unused;
@@ -197,7 +197,7 @@ static void a_cas_that_failed_for_no_known_reason_says_what_the_option_says(void
 
 static void who_failed_to_write_a_value_is_found(void **unused)
 {
-	struct history *h = history_with(&(struct history_options){ 0 }, false,
+	struct history *h = history_with(&(struct history_options){}, false,
 					 LINE(1, invoke, write, "3") "\n" LINE(2, invoke, read, "null") "\n" LINE(1, fail, write, "3") "\n"
 					 LINE(2, ok, read, "3"));
 	struct history_failure failure;
@@ -211,7 +211,7 @@ static void who_failed_to_write_a_value_is_found(void **unused)
 	assert_false(history_find_failure(h, 0, value + 1, &failure));
 	history_free(h);
 
-	h = history_with(&(struct history_options){ 0 }, false,
+	h = history_with(&(struct history_options){}, false,
 			 LINE(1, invoke, txn, "[[`w`,`x`,3],[`append`,`y`,4]]") "\n" LINE(1, fail, txn, "null") "\n"
 			 LINE(2, invoke, txn, "[[`r`,`y`,null]]") "\n" LINE(2, ok, txn, "[[`r`,`y`,[4]]]"));
 	value = history_transactions(h, &count)[0].micro[0].list[0];
@@ -222,7 +222,7 @@ static void who_failed_to_write_a_value_is_found(void **unused)
 
 static void what_ended_well_is_counted(void **unused)
 {
-	struct history *h = history_with(&(struct history_options){ 0 }, false,
+	struct history *h = history_with(&(struct history_options){}, false,
 					 LINE(1, invoke, write, "3") "\n" LINE(1, ok, write, "3") "\n" LINE(1, invoke, read, "null") "\n"
 					 "{`process`:1,`type`:`fail`,`f`:`read`,`code`:20}\n" LINE(1, invoke, write, "3"));
 
@@ -235,7 +235,7 @@ static void what_ended_well_is_counted(void **unused)
 
 static void transactions_of_elle_need_no_f_and_no_process(void **unused)
 {
-	struct history *h = history_with(&(struct history_options){ 0 }, true,
+	struct history *h = history_with(&(struct history_options){}, true,
 					 "{`index`:0,`type`:`invoke`,`value`:[[`append`,1,2],[`r`,1,null]]}\n"
 					 "{`index`:1,`type`:`ok`,`value`:[[`append`,1,2],[`r`,1,[2]]]}\n"
 					 "{`index`:2,`type`:`invoke`,`f`:`txn`,`value`:[[`read`,`x`,null],[`write`,`x`,1]]}\n"
@@ -254,7 +254,7 @@ static void transactions_of_elle_need_no_f_and_no_process(void **unused)
 
 static void a_read_that_has_operations_is_a_transaction(void **unused)
 {
-	struct history *h = history_with(&(struct history_options){ 0 }, true,
+	struct history *h = history_with(&(struct history_options){}, true,
 					 LINE(1, invoke, read, "[[`r`,9,null],[`r`,8,null]]") "\n" LINE(2, invoke, write, "[[`w`,9,1]]") "\n"
 					 LINE(1, ok, read, "[[`r`,9,1],[`r`,8,null]]") "\n" LINE(2, info, write, "null"));
 	const struct serial_txn *t;
@@ -271,7 +271,7 @@ static void a_read_that_has_operations_is_a_transaction(void **unused)
 
 static void the_key_of_a_cas_may_stand_before_its_values(void **unused)
 {
-	struct history *h = history_with(&(struct history_options){ 0 }, true,
+	struct history *h = history_with(&(struct history_options){}, true,
 					 LINE(1, invoke, read, "[`k`,null]") "\n" LINE(2, invoke, cas, "[`k`,null,3]"));
 	const struct lin_op *op;
 	uint32_t count;
@@ -286,13 +286,13 @@ static void the_key_of_a_cas_may_stand_before_its_values(void **unused)
 
 static void lines_with_an_index_are_jepsens(void **unused)
 {
-	struct history *h = history_with(&(struct history_options){ 0 }, false,
+	struct history *h = history_with(&(struct history_options){}, false,
 					 "{`index`:0,`process`:0,`type`:`invoke`,`f`:`write`,`value`:null}");
 
 	(void)unused;
 	assert_true(history_assumed(h).foreign);
 	history_free(h);
-	h = history_with(&(struct history_options){ 0 }, false, LINE(1, invoke, write, "3"));
+	h = history_with(&(struct history_options){}, false, LINE(1, invoke, write, "3"));
 	assert_false(history_assumed(h).foreign);
 	history_free(h);
 }
@@ -315,5 +315,5 @@ int main(void)
 		cmocka_unit_test(lines_with_an_index_are_jepsens),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -56,5 +56,5 @@ int main(void)
 		cmocka_unit_test(calls_have_their_function_argument_and_answer),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -206,7 +206,7 @@ static bool is_judged_right(const char *text)
 	uint32_t count;
 
 	t = history_transactions(h, &count);
-	s = serial_new(t, count, &(struct serial_options){ 0 });
+	s = serial_new(t, count, &(struct serial_options){});
 	assert_non_null(s);
 	state = serial_run(s, UINT64_C(1) << 30);
 	assert_true(state == SERIAL_YES || state == SERIAL_NO);
@@ -231,8 +231,8 @@ static bool is_vague(const struct txn *t)
 
 static void conditions_deletes_and_adds_are_judged_as_a_store_does_them(void **unused)
 {
-	struct buf text = { 0 };
-	int verdicts[2] = { 0 };
+	struct buf text = {};
+	int verdicts[2] = {};
 
 	(void)unused;
 	for (dice = 1; dice <= TRIES; dice++) {
@@ -261,5 +261,5 @@ int main(void)
 		cmocka_unit_test(conditions_deletes_and_adds_are_judged_as_a_store_does_them),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -50,9 +50,9 @@ static void what_has_an_order_is_never_refuted_by_counting(void **state)
 
 	(void)state;
 	for (uint32_t i = 0; i < SAMPLE(60000); i++) {
-		struct memory memory = { 0 };
+		struct memory memory = {};
 		struct lin_plan p = { .memory.parent = &memory };
-		struct lin_counter c = { 0 };
+		struct lin_counter c = {};
 		struct rig r;
 		bool linearizable;
 
@@ -141,5 +141,5 @@ int main(void)
 		cmocka_unit_test(lost_cas_that_cannot_have_done_it_all_are_counted),
 	};
 
-	return cmocka_run_group_tests_name("lin_count", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("lin_count", tests, nullptr, nullptr);
 }

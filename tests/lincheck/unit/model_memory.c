@@ -105,5 +105,5 @@ int main(void)
 		cmocka_unit_test(a_question_that_ran_out_of_memory_is_sent_later),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

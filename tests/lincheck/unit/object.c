@@ -149,7 +149,7 @@ static bool judge_one(enum toy_kind kind, uint64_t seed, uint32_t width, size_t 
 	toy_make(&toy, kind, &s);
 	fits = toy_fits(&toy, toy_begin(), 0);
 	h = read_toy(&toy);
-	assert_int_equal(model_take(&c, &(struct model_question){ .name = toy_name[kind], .initial = kind == TOY_BANK ? "{}" : NULL,
+	assert_int_equal(model_take(&c, &(struct model_question){ .name = toy_name[kind], .initial = kind == TOY_BANK ? "{}" : nullptr,
 								  .history = h }), 0);
 	check_values(&toy, &c, fits, seed);
 	o = object_new(c.op, c.ops, &c.object, &options);
@@ -179,7 +179,7 @@ static void verdicts_are_those_of_all_orders(void **unused)
 {
 	(void)unused;
 	for (int kind = 0; kind < TOY_KINDS; kind++) {
-		int seen[2] = { 0 };
+		int seen[2] = {};
 
 		for (uint64_t seed = 0; seed < HISTORIES; seed++)
 			assert_true(judge_one((enum toy_kind)kind, seed, seed % 3, 0, seen));
@@ -189,7 +189,7 @@ static void verdicts_are_those_of_all_orders(void **unused)
 
 static void a_memory_limit_never_causes_a_wrong_verdict(void **unused)
 {
-	int seen[2] = { 0 };
+	int seen[2] = {};
 
 	(void)unused;
 	for (int kind = 0; kind < TOY_KINDS; kind++)
@@ -206,5 +206,5 @@ int main(void)
 		cmocka_unit_test(a_memory_limit_never_causes_a_wrong_verdict),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

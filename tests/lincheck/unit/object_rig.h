@@ -160,7 +160,7 @@ static inline void toy_note(struct toy_history *h, int op, bool end)
 /* Each operation is of a process of its own, but for a lock, where a process acquires and releases. */
 static inline void toy_make(struct toy_history *h, enum toy_kind kind, uint64_t *seed)
 {
-	enum { NOT_YET, CALLED, HAPPENED, OVER } at[TOY_OPS_MAX] = { 0 };
+	enum { NOT_YET, CALLED, HAPPENED, OVER } at[TOY_OPS_MAX] = {};
 	int count = 2 + (int)toy_below(seed, TOY_OPS_MAX - 1), left = count;
 	struct toy t = toy_begin();
 

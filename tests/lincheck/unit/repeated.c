@@ -65,7 +65,7 @@ static void do_alone(struct object_at_work *w, bool puts, uint32_t value)
 static struct object_at_work *work(enum object object)
 {
 	struct object_at_work *w = calloc(1, sizeof(*w));
-	uint32_t doing[CLIENTS] = { 0 }, open = 0;      /* operations, + 1 */
+	uint32_t doing[CLIENTS] = {}, open = 0;      /* operations, + 1 */
 	bool done[CLIENTS] = { false };
 
 	assert_non_null(w);
@@ -149,5 +149,5 @@ int main(void)
 		cmocka_unit_test(a_memory_limit_never_causes_a_wrong_verdict),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

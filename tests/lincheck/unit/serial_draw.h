@@ -190,7 +190,7 @@ static inline void damage(struct dice *d, const struct taste *taste, struct mode
 
 static inline void history(struct dice *d, const struct taste *taste, struct model *h)
 {
-	struct store s = { { 0 }, { { 0 } }, { 0 } };
+	struct store s = {};
 	uint32_t n = 2 + roll(d, taste->txns - 1);
 
 	memset(h, 0, sizeof(*h));
@@ -255,7 +255,7 @@ static inline uint64_t seed_of(uint64_t seed)
 {
 	const char *given = getenv("SERIAL_SEED");
 
-	return given ? seed + strtoull(given, NULL, 10) : seed;
+	return given ? seed + strtoull(given, nullptr, 10) : seed;
 }
 
 /* --- Beside the model --- */

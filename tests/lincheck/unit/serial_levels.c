@@ -319,5 +319,5 @@ int main(void)
 		cmocka_unit_test(registers_are_judged_as_the_levels_mean_it),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -184,5 +184,5 @@ int main(void)
 		cmocka_unit_test(a_store_of_lists_has_its_level_and_none_above),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -47,12 +47,12 @@ static int open_router(void **state)
 		.queue_bytes_max = 1 << 20, .until_ns = FAULT_NEVER, .faults.model = { .calm_ns = FAULT_NEVER },
 	};
 	run = (struct run){ .options = &options, .quiet = true };
-	cluster_open(&cluster, &run, (struct engine){ 0 });
+	cluster_open(&cluster, &run, (struct engine){});
 	n1 = (struct router_end){ .ops = &ops, .role = ROUTER_NODE, .name = names[0], .up = true };
 	n2 = (struct router_end){ .ops = &ops, .role = ROUTER_NODE, .name = names[1], .up = true };
 	n3 = (struct router_end){ .ops = &ops, .role = ROUTER_PEER, .name = "n3", .up = true };
-	members_register(&cluster.members, &n1, must_calloc(1, sizeof(char *)), NULL);
-	members_register(&cluster.members, &n2, must_calloc(1, sizeof(char *)), NULL);
+	members_register(&cluster.members, &n1, must_calloc(1, sizeof(char *)), nullptr);
+	members_register(&cluster.members, &n2, must_calloc(1, sizeof(char *)), nullptr);
 	ends_add(&cluster.router.ends, &n3);
 	client = (struct router_end){ .ops = &ops, .role = ROUTER_CLIENT, .label = label, .up = true };
 	other = (struct router_end){ .ops = &ops, .role = ROUTER_CLIENT, .label = other_label, .up = true };
@@ -73,7 +73,7 @@ static int close_router(void **state)
 /* Did it reach anybody?  Both ways that lines take say the same. */
 static bool passes(enum access access, const char *line)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 	bool alone, among;
 
 	client.access = access;
@@ -215,7 +215,7 @@ static void a_refused_request_gets_a_reply_and_other_refused_lines_are_counted(v
 /* n3 says it, on the connection that we made. */
 static bool send_from_peer(const char *line)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	buf_printf(&b, "%s\n", line);
 	to_nodes.len = 0;
@@ -321,13 +321,13 @@ static void what_passes_is_a_request_of_a_client_however_it_is_read(void **state
 
 	(void)state;
 	for (int i = 0; i < SAMPLE(200000); i++) {
-		const json_t *src = NULL, *body = NULL, *type = NULL, *reply = NULL;
-		struct buf b = { 0 };
+		const json_t *src = nullptr, *body = nullptr, *type = nullptr, *reply = nullptr;
+		struct buf b = {};
 		json_t *tree;
 
 		put_line(&b);
 		buf_putc(&b, '\0');
-		tree = passes(ACCESS_CLIENTS, b.at) ? json_loads(b.at, 0, NULL) : NULL;
+		tree = passes(ACCESS_CLIENTS, b.at) ? json_loads(b.at, 0, nullptr) : nullptr;
 		if (tree) {
 			passed++;
 			assert_string_equal(last_of(tree, "src", &src), "c1");

@@ -21,7 +21,7 @@ static struct fault_order random_link(struct fault_stream s, uint64_t n)
 
 static void assert_settings_as_listed(const struct fault_net *net, int from, int to)
 {
-	struct fault_settings found, merged = { 0 }, effective = { 0 };
+	struct fault_settings found, merged = {}, effective = {};
 	struct fault_out out;
 
 	fault_net_list(net, 0, rig_names[from], rig_names[to], &out);
@@ -75,7 +75,7 @@ static void a_change_visits_no_overridden_fault(void **state)
 	const struct fault_options options = rig_options(NODES);
 	const struct fault_stream s = fault_stream(1, "test", "", 0, "", 0);
 	const struct fault_order lasting_cut = rig_groups("n1|n2"), brief_cut = rig_of(FAULT_ORDER_ISOLATE, "n3", 0, 1);
-	void *unreadable = mmap(NULL, sizeof(struct fault_force), PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	void *unreadable = mmap(nullptr, sizeof(struct fault_force), PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	struct fault_net *net = rig_new(&options);
 	struct fault_force *old, saved;
 	struct fault_settings settings;
@@ -107,5 +107,5 @@ int main(void)
 		cmocka_unit_test(a_change_visits_no_overridden_fault),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -224,5 +224,5 @@ int main(void)
 		cmocka_unit_test(the_nemesis_goes_on_with_those_that_are_left),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -22,7 +22,7 @@ static struct maelstrom *run(const char *workload, const char *flaw)
 {
 	struct maelstrom *m = start_workload(workload, 1);
 	struct system *s = calloc(1, sizeof(*s));
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	*s = (struct system){ .workload = maelstrom_workload_name(m->workload), .flaw = flaw };
 	for (uint64_t now_ns = 0; !maelstrom_over(m); now_ns = maelstrom_due(m)) {
@@ -41,7 +41,7 @@ static struct maelstrom *run(const char *workload, const char *flaw)
 static void assert_verdict(const char *workload, const char *flaw, enum maelstrom_verdict verdict, const char *why)
 {
 	struct maelstrom *m = run(workload, flaw);
-	struct buf said = { 0 };
+	struct buf said = {};
 
 	assert_int_equal(maelstrom_check(m, &said), verdict);
 	buf_putc(&said, '\0');
@@ -141,7 +141,7 @@ static void a_restarted_node_gets_the_topology_again_and_owes_no_reply(void **st
 	static const char topology[] = "\"dest\":\"n1\",\"body\":{\"type\":\"topology\",\"topology\":{\"n0\":[\"n1\",\"n2\"],";
 	struct system *s = calloc(1, sizeof(*s));
 	struct maelstrom *m = start_workload("broadcast:clients=1,rate=10", 1);
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	(void)state;
 	*s = (struct system){ .workload = "broadcast", .flaw = "" };
@@ -173,5 +173,5 @@ int main(void)
 		cmocka_unit_test(a_restarted_node_gets_the_topology_again_and_owes_no_reply),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -64,7 +64,7 @@ static size_t first(const struct net *net)
 static struct buf refuse(struct system *s, const struct buf *request)
 {
 	struct wire_line line;
-	struct buf out = { 0 };
+	struct buf out = {};
 	bool open = chance(500);
 
 	assert_int_equal(wire_parse(&line, request->at, request->len), 0);
@@ -98,7 +98,7 @@ static void run(const char *workload, uint64_t seed)
 	struct maelstrom *m = start_workload(workload, seed);
 	struct system *s = calloc(1, sizeof(*s));
 	struct net *net = calloc(1, sizeof(*net));
-	struct buf lines = { 0 }, why = { 0 };
+	struct buf lines = {}, why = {};
 	uint64_t now_ns = 0;
 
 	stream = fault_stream(seed, "chance", "", 0, "", 0);
@@ -147,5 +147,5 @@ int main(void)
 		cmocka_unit_test(what_is_right_is_never_wrong),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

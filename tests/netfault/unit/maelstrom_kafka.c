@@ -156,7 +156,7 @@ static json_t *reply_to(struct store *s, const json_t *body)
 
 static void handle_line(struct store *s, struct maelstrom *m, uint64_t now_ns, const char *text, size_t len)
 {
-	json_t *line = json_loadb(text, len, 0, NULL), *body = json_object_get(line, "body"), *back = reply_to(s, body);
+	json_t *line = json_loadb(text, len, 0, nullptr), *body = json_object_get(line, "body"), *back = reply_to(s, body);
 	char *said;
 
 	json_object_set(back, "in_reply_to", json_object_get(body, "msg_id"));
@@ -171,7 +171,7 @@ static void handle_line(struct store *s, struct maelstrom *m, uint64_t now_ns, c
 /* Each request is answered a millisecond later. */
 static void run(struct store *s, struct maelstrom *m)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 	uint64_t now_ns = 0;
 
 	while (!maelstrom_over(m)) {
@@ -195,7 +195,7 @@ static void assert_verdict(enum flaw flaw, enum maelstrom_verdict verdict, const
 	};
 	struct store store = { .flaw = flaw, .logs = json_object(), .committed = json_object() };
 	struct maelstrom *m = maelstrom_new(&options);
-	struct buf why = { 0 };
+	struct buf why = {};
 
 	run(&store, m);
 	assert_int_equal(maelstrom_check(m, &why), verdict);
@@ -256,5 +256,5 @@ int main(void)
 		cmocka_unit_test(a_malformed_reply_is_reported_with_the_expected_form),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

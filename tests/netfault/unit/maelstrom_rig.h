@@ -133,7 +133,7 @@ static void write_reply(struct system *s, const struct wire_line *line, const ch
 /* The line that the node answers with; none: it does not. */
 static struct buf reply(struct system *s, const char *request, size_t len)
 {
-	struct buf body = { 0 }, out = { 0 };
+	struct buf body = {}, out = {};
 	struct wire_line line;
 	char type[32];
 
@@ -152,7 +152,7 @@ static struct buf reply(struct system *s, const char *request, size_t len)
 
 static struct maelstrom *start_workload(const char *workload, uint64_t seed)
 {
-	struct maelstrom_options options = { 0 };
+	struct maelstrom_options options = {};
 	char text[128];
 
 	snprintf(text, sizeof(text), "%s", workload);

@@ -16,8 +16,8 @@ enum { NAMES = sizeof(texts) / sizeof(*texts), OWNERS = 2 };
 
 static void lookups_match_an_array(void **state)
 {
-	void *expected[NAMES] = { 0 };
-	char owners[OWNERS] = { 0 };
+	void *expected[NAMES] = {};
+	char owners[OWNERS] = {};
 	uint64_t random = 1;
 	struct names names;
 
@@ -30,10 +30,10 @@ static void lookups_match_an_array(void **state)
 		if (action == 0) {
 			names_forget(&names, owner, 0);
 			for (size_t other = 0; other < NAMES; other++)
-				expected[other] = expected[other] == owner ? NULL : expected[other];
+				expected[other] = expected[other] == owner ? nullptr : expected[other];
 		} else if (action == 1) {
 			names_drop(&names, texts[i], strlen(texts[i]));
-			expected[i] = NULL;
+			expected[i] = nullptr;
 		} else if (action < 16) {
 			assert_true(names_put(&names, texts[i], strlen(texts[i]), owner));
 			expected[i] = owner;
@@ -47,5 +47,5 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = { cmocka_unit_test(lookups_match_an_array) };
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -40,7 +40,7 @@ static void apply_fault(struct router_end *e, const struct fault_order *o)
 
 static const char *refuse(struct router_end *e, enum fault_kind kind)
 {
-	return kind == FAULT_ORDER_CRASH && !e->up ? "the node is down" : NULL;
+	return kind == FAULT_ORDER_CRASH && !e->up ? "the node is down" : nullptr;
 }
 
 static int open_router(void **state)
@@ -58,10 +58,10 @@ static int open_router(void **state)
 	for (size_t i = 0; i < NODES; i++)
 		node[i].name = names[i];
 	run = (struct run){ .options = &options, .quiet = true };
-	cluster_open(&cluster, &run, (struct engine){ 0 });
+	cluster_open(&cluster, &run, (struct engine){});
 	for (size_t i = 0; i < NODES; i++) {
 		ends[i] = (struct router_end){ .ops = &ops, .role = ROUTER_NODE, .name = names[i], .up = true };
-		members_register(&cluster.members, &ends[i], must_calloc(1, sizeof(char *)), NULL);
+		members_register(&cluster.members, &ends[i], must_calloc(1, sizeof(char *)), nullptr);
 	}
 	client = (struct router_end){ .ops = &ops, .role = ROUTER_CLIENT, .label = client_label, .up = true };
 	other = (struct router_end){ .ops = &ops, .role = ROUTER_CLIENT, .label = other_label, .up = true };
@@ -84,7 +84,7 @@ static void line(struct buf *b, const char *src, const char *dest, const char *b
 
 static void send_line(struct router_end *from, const char *src, const char *dest, const char *body)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	line(&b, src, dest, body);
 	router_lines(&cluster.router, from, b.at, b.at + b.len);
@@ -93,7 +93,7 @@ static void send_line(struct router_end *from, const char *src, const char *dest
 
 static void assert_received(const char *by, const char *src, const char *dest, const char *body)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	if (by) {
 		buf_printf(&b, "%s<", by);
@@ -145,13 +145,13 @@ static void a_client_of_any_node_stays_with_one_until_it_is_down_or_declines(voi
 	assert_received("node 'n3'", "c1", "*", "");
 	ends[2].up = false;
 	send_line(&client, "c1", "*", "");
-	assert_received(NULL, "", "", "");
+	assert_received(nullptr, "", "", "");
 	assert_int_equal(cluster.router.losses.count[LOSS_DOWN], 1);
 }
 
 static void neighbours_for_one_end_are_one_piece_and_none_passes_another(void **state)
 {
-	struct buf lines = { 0 }, all = { 0 };
+	struct buf lines = {}, all = {};
 
 	(void)state;
 	line(&lines, "c1", "n1", "\"i\":1");
@@ -179,7 +179,7 @@ static void a_crash_request_gets_its_reply_when_the_node_is_down(void **state)
 {
 	(void)state;
 	send_line(&client, "c1", "net", "\"type\":\"crash\",\"msg_id\":7,\"node\":\"n2\"");
-	assert_received(NULL, "", "", "");
+	assert_received(nullptr, "", "", "");
 	request_complete(&cluster.requests, waits, 0);
 	assert_received("client", "net", "c1", "\"type\":\"crash_ok\",\"in_reply_to\":7");
 	send_line(&client, "c1", "net", "\"type\":\"crash\",\"msg_id\":8,\"node\":\"n2\"");
@@ -189,7 +189,7 @@ static void a_crash_request_gets_its_reply_when_the_node_is_down(void **state)
 
 static void a_partition_applies_from_the_line_after_its_request(void **state)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	(void)state;
 	line(&lines, "n2", "n1", "\"i\":1");
@@ -244,9 +244,9 @@ static void only_an_error_in_reply_to_init_is_reported(void **state)
 	static const struct { const char *body, *why; } cases[] = {
 		{ "\"type\":\"error\",\"in_reply_to\":1,\"code\":13,\"text\":\"no \\u00e9\"", "error: no \xc3\xa9" },
 		{ "\"type\":\"error\",\"in_reply_to\":1", "error: no reason given" },
-		{ "\"type\":\"error\",\"in_reply_to\":2,\"text\":\"x\"", NULL },
-		{ "\"type\":\"error\",\"text\":\"x\"", NULL },
-		{ "\"type\":\"init_ok\",\"in_reply_to\":1", NULL },
+		{ "\"type\":\"error\",\"in_reply_to\":2,\"text\":\"x\"", nullptr },
+		{ "\"type\":\"error\",\"text\":\"x\"", nullptr },
+		{ "\"type\":\"init_ok\",\"in_reply_to\":1", nullptr },
 	};
 	char *message = failure_record()->message;
 
@@ -341,7 +341,7 @@ static void a_reply_for_a_client_that_left_does_not_reach_the_next_of_its_name(v
 	received.len = 0;
 	request_as(&other, "c1", read_1, second);
 	send_line(&ends[0], "n1", first, reply_1);
-	assert_received(NULL, NULL, NULL, NULL);
+	assert_received(nullptr, nullptr, nullptr, nullptr);
 	send_line(&ends[0], "n1", second, reply_1);
 	assert_received("other", "n1", "c1", reply_1);
 	send_line(&ends[0], "n1", "c1", "\"type\":\"news\"");
@@ -379,7 +379,7 @@ static void events_reach_only_the_client_that_started_the_watch(void **state)
 	alias_forget(&cluster.router.aliases, &client);
 	request_as(&other, "c1", read_1, second);
 	send_line(&ends[0], "n1", first, event);
-	assert_received(NULL, NULL, NULL, NULL);
+	assert_received(nullptr, nullptr, nullptr, nullptr);
 }
 
 static void a_name_without_a_conflict_or_a_random_name_gets_no_alias(void **state)
@@ -442,5 +442,5 @@ int main(void)
 		WITH_ROUTER(a_node_that_is_not_a_peer_keeps_its_name_when_it_reconnects),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -137,14 +137,14 @@ static struct world *open_world(const char *trace, uint64_t seed)
 	};
 	world->random = seed;
 	world->run = (struct run){ .options = options, .quiet = true };
-	cluster_open(&world->cluster, &world->run, (struct engine){ 0 });
+	cluster_open(&world->cluster, &world->run, (struct engine){});
 	for (size_t i = 0; i < SERVERS; i++) {
 		world->end[i].end = (struct router_end){
 			.ops = &ops, .role = i < NODES ? ROUTER_NODE : ROUTER_PEER, .name = server_name[i],
 			.is_group = i == SERVERS - 1, .up = true,
 		};
 		if (i < NODES)
-			members_register(&world->cluster.members, &world->end[i].end, must_calloc(1, sizeof(char *)), NULL);
+			members_register(&world->cluster.members, &world->end[i].end, must_calloc(1, sizeof(char *)), nullptr);
 		else
 			ends_add(&world->cluster.router.ends, &world->end[i].end);
 	}
@@ -262,7 +262,7 @@ static void describe(struct buf *text, const struct world *w, size_t end)
 
 static void assert_same(const struct world *fast, const struct world *general, size_t end, uint64_t seed)
 {
-	struct buf one = { 0 }, other = { 0 };
+	struct buf one = {}, other = {};
 
 	describe(&one, fast, end);
 	describe(&other, general, end);
@@ -287,7 +287,7 @@ static void both_paths_give_every_end_the_same_bytes(void **state)
 
 	(void)state;
 	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-		struct world *fast = open_world(NULL, seed), *general = open_world("/dev/null", seed);
+		struct world *fast = open_world(nullptr, seed), *general = open_world("/dev/null", seed);
 
 		for (int steps = 0; steps < STEPS; steps++) {
 			step(fast);
@@ -308,5 +308,5 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = { cmocka_unit_test(both_paths_give_every_end_the_same_bytes) };
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -36,17 +36,17 @@ static void ranges_are_numbers_and_spans_in_the_order_given(void **state)
 
 static void a_run_is_the_same_words_for_execv_and_for_a_shell(void **state)
 {
-	char program[] = "./my node", quoted[] = "it's", *argv[] = { program, quoted, NULL };
+	char program[] = "./my node", quoted[] = "it's", *argv[] = { program, quoted, nullptr };
 	static const char expected[] = "netfault\0--seed=7\0--node=3\0--judge=a = 'b'\0--scratch\0--\0./my node\0it's";
 	struct recipe r = { .seed = 7, .argv = argv };
-	struct buf text = { 0 }, words = { 0 };
+	struct buf text = {}, words = {};
 
 	(void)state;
 	recipe_add(&r, "seed", "7");
 	recipe_add(&r, "loss", "5%");
 	recipe_add(&r, "node", "3");
 	recipe_add(&r, "judge", "a = 'b'");
-	recipe_add(&r, "scratch", NULL);
+	recipe_add(&r, "scratch", nullptr);
 	recipe_remove(&r, "loss");
 	assert_null(recipe_find(&r, "loss"));
 	assert_string_equal(recipe_find(&r, "judge"), "a = 'b'");
@@ -67,7 +67,7 @@ static void assert_reason(enum failure_source source, const char *before, const 
 			  const char *reason)
 {
 	struct verdict v = { .status = 1, .failure = { .source = source, .log_bytes = (off_t)strlen(before) } };
-	struct buf said = { 0 };
+	struct buf said = {};
 
 	snprintf(v.failure.message, sizeof(v.failure.message), "%s", message);
 	buf_printf(&v.log, source ? "%snetfault: %s\n%s" : "%s%s%s", before, message, after);
@@ -109,10 +109,10 @@ static struct verdict verdict_of_exit(enum failure_source source, const char *la
 		open("/dev/null", O_WRONLY);
 		failure_init();
 		failure_warn(FAILURE_WARNING, "", "a warning");
-		failure_warn_exit(source, NULL, label, status, "");
+		failure_warn_exit(source, nullptr, label, status, "");
 		failure_warn(FAILURE_WORKLOAD, "", "a later failure");
 		failure_report();
-		_exit(getenv(FAILURE_ENV) != NULL);
+		_exit(getenv(FAILURE_ENV) != nullptr);
 	}
 	assert_int_equal(spawn_wait(pid), 0);
 	assert_int_equal(read(fd, &v.failure, sizeof(v.failure)), sizeof(v.failure));
@@ -146,7 +146,7 @@ static void a_seed_has_a_subset_of_the_requested_kinds(void **state)
 	static struct net_setup net = { .word = none, .options.faults.model.every_ns = 4000 };
 	const unsigned asked = FAULT_NEMESIS_CRASH | FAULT_NEMESIS_PAUSE | FAULT_NEMESIS_LOSS;
 	const struct seeds_options o = { .net = &net };
-	unsigned seen[16] = { 0 }, kinds, whole = 0;
+	unsigned seen[16] = {}, kinds, whole = 0;
 
 	(void)state;
 	net.options.faults.model.nemesis = asked;
@@ -176,5 +176,5 @@ int main(void)
 		cmocka_unit_test(a_seed_has_a_subset_of_the_requested_kinds),
 	};
 
-	return cmocka_run_group_tests_name("seeds", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("seeds", tests, nullptr, nullptr);
 }

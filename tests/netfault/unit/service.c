@@ -11,11 +11,11 @@
 #include <cmocka.h>
 
 /* The body of the answer to a request of that client; valid until the next one. */
-__attribute__((format(printf, 3, 4)))
+[[gnu::format(printf, 3, 4)]]
 static const char *request(struct service *s, int client, const char *members, ...)
 {
 	static char body[1024], line[2048], answer[2048];
-	struct buf lines = { 0 };
+	struct buf lines = {};
 	struct wire_line parsed;
 	va_list args;
 
@@ -108,8 +108,8 @@ static struct seen history_of(const char *name, uint64_t seed)
 {
 	struct service *s = service_new(name, seed);
 	struct fault_stream draws = fault_stream(seed, "test", "", 0, "", 0);
-	int knows[CLIENTS] = { 0 }, changes = 0, value[REQUESTS + 1][KEYS] = { { 0 } };
-	struct seen seen = { 0 };
+	int knows[CLIENTS] = {}, changes = 0, value[REQUESTS + 1][KEYS] = {};
+	struct seen seen = {};
 
 	for (uint64_t n = 0; n < REQUESTS; n++) {
 		int client = (int)fault_below(draws, 3 * n, CLIENTS), key = (int)fault_below(draws, 3 * n + 1, KEYS), got;
@@ -217,5 +217,5 @@ int main(void)
 		cmocka_unit_test(lww_kv_forgets_writes_that_it_acknowledged_and_agrees_in_the_end),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -40,7 +40,7 @@ static const char *start_watch(const char *allow_lines)
 /* Delivers an event with an own and a foreign message of these sizes. */
 static const char *event(int own_bytes, int foreign_bytes)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	buf_printf(&b, "{\"src\":\"n2\",\"dest\":\"@shop/kv-redis-1\",\"body\":{\"type\":\"event\",\"watch\":7,\"index\":4,\"key\":"
 		   WIRE_MESSAGES_KEY ",\"value\":[[\"shop/a\",\"%*s\"],[\"billing/a\",\"%*s\"]]}}", own_bytes, "", foreign_bytes, "");
@@ -55,7 +55,7 @@ static int teardown(void **state)
 	guard_output_release(&out);
 	guard_release(&guard);
 	rules_release(&rules);
-	rules = (struct rules){ 0 };
+	rules = (struct rules){};
 	return 0;
 }
 
@@ -76,7 +76,7 @@ static void a_client_that_may_read_everything_names_no_channels(void **state)
 
 static void many_rules_become_a_few_shorter_prefixes(void **state)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 	const char *sent;
 
 	(void)state;
@@ -121,7 +121,7 @@ static void the_guard_does_not_renew_after_an_unwatch_or_a_change_of_rules(void 
 
 static void a_watcher_with_a_hashed_name_outlasts_other_long_names(void **state)
 {
-	struct buf line = { 0 };
+	struct buf line = {};
 
 	(void)state;
 	start_watch("allow shop write shop/\n");
@@ -149,5 +149,5 @@ int main(void)
 		cmocka_unit_test_teardown(a_watcher_with_a_hashed_name_outlasts_other_long_names, teardown),
 	};
 
-	return cmocka_run_group_tests_name("subscription", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("subscription", tests, nullptr, nullptr);
 }

@@ -82,7 +82,7 @@ static bool check_items(void)
 
 static void crash_in(const char *directory)
 {
-	struct script script = { removes_and_writes, NULL };
+	struct script script = { removes_and_writes, nullptr };
 	struct unsynced_loss loss = { .restored = on_restored, .with = items };
 	char journal[PATH_MAX];
 	uint64_t undone;

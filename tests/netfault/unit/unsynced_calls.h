@@ -23,7 +23,7 @@ struct handle {
 struct sequence {
 	uint64_t draws;
 	bool real;                      /* it runs on the image; the model must guess what the kernel does by itself */
-	FILE *log;                      /* or NULL */
+	FILE *log;                      /* or nullptr */
 	bool mapped;                    /* any file has been mapped, so a reopened file may have stores */
 	char letter;                    /* the data of the next write */
 	struct handle handle[HANDLES];
@@ -34,7 +34,7 @@ static inline unsigned draw(struct sequence *s, unsigned n)
 	return (unsigned)(splitmix_next(&s->draws) % n);
 }
 
-__attribute__((format(printf, 3, 4)))
+[[gnu::format(printf, 3, 4)]]
 static inline void log_call(const struct sequence *s, const struct handle *h, const char *format, ...)
 {
 	va_list arguments;
@@ -80,7 +80,7 @@ static inline void call_close(struct sequence *s, struct handle *h)
 	log_call(s, h, "close");
 	need(!h->map || !munmap(h->map, FILE_BYTES));
 	need((!h->direct || !close(h->direct)) && (!h->dsync || !close(h->dsync)) && !close(h->fd));
-	*h = (struct handle){ 0 };
+	*h = (struct handle){};
 }
 
 static inline void call_open(struct sequence *s, struct handle *h)
@@ -101,7 +101,7 @@ static inline void call_open(struct sequence *s, struct handle *h)
 
 static inline void write_at(struct sequence *s, struct handle *h, int fd, const char *how, off_t at, off_t n)
 {
-	static _Alignas(BLOCK_BYTES) char bytes[WRITE_BYTES];
+	static alignas(BLOCK_BYTES) char bytes[WRITE_BYTES];
 
 	if (at + n > FILE_BYTES)
 		return;
@@ -207,7 +207,7 @@ static inline void call_store(struct sequence *s, struct handle *h)
 	if (at + n > size_of(h) || h->changed & blocks_of(at, n))
 		return;
 	if (!h->map)
-		h->map = mmap(NULL, FILE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, h->fd, 0);
+		h->map = mmap(nullptr, FILE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, h->fd, 0);
 	need(h->map != MAP_FAILED);
 	s->mapped = true;
 	log_call(s, h, "store %c*%jd at %jd", s->letter, (intmax_t)n, (intmax_t)at);
@@ -235,18 +235,18 @@ static inline void call_name(struct sequence *s, struct handle *h)
 
 	(void)h;
 	switch (draw(s, 10)) {
-	case 0: log_call(s, NULL, "link %s %s: %d", from, to, link(from, to)); break;
-	case 1: log_call(s, NULL, "unlink %s: %d", to, unlink(to)); break;
-	case 2: case 3: log_call(s, NULL, "mkdir %s: %d", directory, mkdir(directory, 0700)); break;
-	case 4: log_call(s, NULL, "rmdir %s: %d", directory, rmdir(directory)); break;
-	case 5: log_call(s, NULL, "rename d e: %d", rename("d", "e")); break;
-	default: log_call(s, NULL, "rename %s %s: %d", from, to, rename(from, to));
+	case 0: log_call(s, nullptr, "link %s %s: %d", from, to, link(from, to)); break;
+	case 1: log_call(s, nullptr, "unlink %s: %d", to, unlink(to)); break;
+	case 2: case 3: log_call(s, nullptr, "mkdir %s: %d", directory, mkdir(directory, 0700)); break;
+	case 4: log_call(s, nullptr, "rmdir %s: %d", directory, rmdir(directory)); break;
+	case 5: log_call(s, nullptr, "rename d e: %d", rename("d", "e")); break;
+	default: log_call(s, nullptr, "rename %s %s: %d", from, to, rename(from, to));
 	}
 }
 
 static inline void call_syncfs(struct sequence *s, struct handle *h)
 {
-	log_call(s, NULL, "syncfs");
+	log_call(s, nullptr, "syncfs");
 	need(!syncfs(h->fd));
 	for (int i = 0; i < HANDLES; i++)
 		s->handle[i].changed = 0;
@@ -255,7 +255,7 @@ static inline void call_syncfs(struct sequence *s, struct handle *h)
 static inline void call_flush_directory(struct sequence *s, struct handle *h)
 {
 	(void)h;
-	log_call(s, NULL, "fsync .");
+	log_call(s, nullptr, "fsync .");
 	flush_path(".");
 }
 
@@ -265,9 +265,9 @@ static inline void call_wait(struct sequence *s, struct handle *h)
 	const unsigned kind = draw(s, 200), wait_ms = kind ? 12 : 5500;
 
 	(void)h;
-	log_call(s, NULL, kind < 100 ? "(wait %u ms)" : "(commit)", wait_ms);
+	log_call(s, nullptr, kind < 100 ? "(wait %u ms)" : "(commit)", wait_ms);
 	if (s->real && kind < 100)
-		nanosleep(&(struct timespec){ wait_ms / 1000, wait_ms % 1000 * 1000000L }, NULL);
+		nanosleep(&(struct timespec){ wait_ms / 1000, wait_ms % 1000 * 1000000L }, nullptr);
 	else if (s->real)
 		flush_path("..");
 }

@@ -79,6 +79,6 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = { cmocka_unit_test(the_ext4_model_keeps_flushed_files) };
 
 	if (argc > 1)
-		sequences = strtoull(argv[1], NULL, 10);
+		sequences = strtoull(argv[1], nullptr, 10);
 	return cmocka_run_group_tests(tests, enter, leave);
 }

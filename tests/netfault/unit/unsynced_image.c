@@ -30,11 +30,11 @@ static struct { char directory[256], real[300], model[300], device[32]; int fd; 
 static bool format_image(char *path)
 {
 	char words[][40] = { "mkfs.ext4", "-qF", "-b4096", "-I256", "-Elazy_itable_init=0" };
-	char *argv[] = { words[0], words[1], words[2], words[3], words[4], path, NULL };
+	char *argv[] = { words[0], words[1], words[2], words[3], words[4], path, nullptr };
 	pid_t pid;
 	int status;
 
-	return !posix_spawnp(&pid, argv[0], NULL, NULL, argv, environ) && waitpid(pid, &status, 0) == pid && !status;
+	return !posix_spawnp(&pid, argv[0], nullptr, nullptr, argv, environ) && waitpid(pid, &status, 0) == pid && !status;
 }
 
 /* The device detaches itself when this process exits. */
@@ -42,7 +42,7 @@ static bool attach_loop(int file)
 {
 	const struct loop_config config = { .fd = (uint32_t)file, .info.lo_flags = LO_FLAGS_AUTOCLEAR };
 	const int control = open("/dev/loop-control", O_RDWR | O_CLOEXEC);
-	struct stat st = { 0 };
+	struct stat st = {};
 	int failed;
 
 	do {
@@ -55,14 +55,14 @@ static bool attach_loop(int file)
 	return !failed;
 }
 
-/* Returns why there can be no image, or NULL.  The mount is in a namespace that ends with this process. */
+/* Returns why there can be no image, or nullptr.  The mount is in a namespace that ends with this process. */
 static const char *open_image(void)
 {
-	const char *tmp = getenv("TMPDIR"), *problem = NULL;
+	const char *tmp = getenv("TMPDIR"), *problem = nullptr;
 	char path[300];
 	int file;
 
-	if (unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL))
+	if (unshare(CLONE_NEWNS) || mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr))
 		return "mounting an image needs root";
 	snprintf(image.directory, sizeof(image.directory), "%s/unsynced.XXXXXX", tmp && *tmp == '/' ? tmp : "/tmp");
 	need(mkdtemp(image.directory));
@@ -75,7 +75,7 @@ static const char *open_image(void)
 		problem = "cannot run mkfs.ext4";
 	else if (!attach_loop(file))
 		problem = "no loop device is available";
-	else if (mount(image.device, image.directory, "ext4", 0, NULL))
+	else if (mount(image.device, image.directory, "ext4", 0, nullptr))
 		problem = "the kernel cannot mount ext4";
 	close(file);
 	need((problem || !umount(image.directory)) && !unlink(path));
@@ -84,7 +84,7 @@ static const char *open_image(void)
 
 static void mount_image(void)
 {
-	assert_int_equal(mount(image.device, image.directory, "ext4", 0, NULL), 0);
+	assert_int_equal(mount(image.device, image.directory, "ext4", 0, nullptr), 0);
 }
 
 static void unmount_image(void)
@@ -94,7 +94,7 @@ static void unmount_image(void)
 }
 
 /* Runs the sequence, and stops the file system before the exit closes any file. */
-__attribute__((noreturn))
+[[noreturn]]
 static void run_and_shut_down(uint64_t seed)
 {
 	const int root = open(image.directory, O_RDONLY);
@@ -256,7 +256,7 @@ static void report_miss(const struct search *s)
 		run_sequence(&(struct sequence){ s->sequence, .log = stdout });
 		_exit(fflush(stdout));
 	}
-	wait(NULL);
+	wait(nullptr);
 	for (int i = 0; i < NAMES; i++)
 		if (strcmp(s->wanted.of[i].text, "-") != 0 || strcmp(s->final.of[i].text, "-") != 0)
 			printf("  %s: image [%s], program [%s]\n", names[i], s->wanted.of[i].text, s->final.of[i].text);
@@ -301,8 +301,8 @@ int main(int argc, char **argv)
 		return 0;
 	}
 	if (argc > 1)
-		first_sequence = strtoull(argv[1], NULL, 10);
+		first_sequence = strtoull(argv[1], nullptr, 10);
 	if (argc > 2)
-		sequences = strtoull(argv[2], NULL, 10);
-	return cmocka_run_group_tests(tests, NULL, NULL);
+		sequences = strtoull(argv[2], nullptr, 10);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

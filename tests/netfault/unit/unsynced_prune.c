@@ -191,6 +191,6 @@ int main(int argc, char **argv)
 	};
 
 	if (argc > 1)
-		sequences = strtoull(argv[1], NULL, 10);
+		sequences = strtoull(argv[1], nullptr, 10);
 	return cmocka_run_group_tests(tests, enter, leave);
 }

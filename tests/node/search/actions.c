@@ -303,7 +303,7 @@ static uint64_t read_argument(const char **text)
 
 	*text = p + len;
 	if (*p != 'n')
-		return strtoull(p, NULL, 10);
+		return strtoull(p, nullptr, 10);
 	for (size_t i = 0; i < len; i++)
 		nodes |= p[i] >= '1' && p[i] < '1' + NODES ? 1U << (p[i] - '1') : 0;
 	return nodes & world.all;

@@ -244,7 +244,7 @@ static void measure_load(nodeset voters, struct node *follower)
 	EACH_NODE(n, voters)
 		open_account(n);
 	measures = loads = true;
-	keep_writing(NULL);
+	keep_writing(nullptr);
 	run_watched(MAX(SECOND, write_gap_ns()));
 	if (set.bulk_outage_ms)
 		interrupt_follower(follower);
@@ -260,7 +260,7 @@ static void measure_load(nodeset voters, struct node *follower)
 
 void bulk_stage(void)
 {
-	struct node *follower = NULL, *other = NULL;
+	struct node *follower = nullptr, *other = nullptr;
 	nodeset voters;
 
 	/* Late lines and earlier requests may still change the leader. */

@@ -12,7 +12,7 @@ static size_t call_room;
 
 static bool is_one_of(const json_t *body, const char *types)
 {
-	const char *type = string_of(field(body, "type")), *at = *type ? strstr(types, type) : NULL;
+	const char *type = string_of(field(body, "type")), *at = *type ? strstr(types, type) : nullptr;
 
 	for (; at; at = strstr(at + 1, type))
 		if ((at == types || at[-1] == ' ') && (!at[strlen(type)] || at[strlen(type)] == ' '))
@@ -43,10 +43,10 @@ struct call *call(const char *client, struct node *n, const char *body)
 	struct call *c;
 
 	if (!n->pid || n->history != history || n->order.input_ends || world.rolled_back)
-		return NULL;
+		return nullptr;
 	c = must_malloc(sizeof(*c));
 	*c = (struct call){
-		.request = json_loads(body, 0, NULL), .node = n, .life = n->life, .history = history,
+		.request = json_loads(body, 0, nullptr), .node = n, .life = n->life, .history = history,
 		.sent_ns = world.now_ns, .sent_step = world.steps, .low = history->top, .applied = n->applied,
 		.settled = n->settled, .reign = n->reign,
 	};
@@ -199,7 +199,7 @@ static void judge_status(const struct call *c)
 	uint64_t keys = 0, timers = 0;
 
 	for (int key = 0; key < KEYS_MAX; key++) {
-		keys += state->cell[key].value != NULL;
+		keys += state->cell[key].value != nullptr;
 		timers += state->cell[key].timer.ttl_ms != 0;
 	}
 	if (status_differs(c->reply))
@@ -264,7 +264,7 @@ static void judge_reply(struct call *c)
 /* The oldest open call with this id, or else the newest. */
 static struct call *find_call(const struct node *n, const char *client, const json_t *id)
 {
-	struct call *match = NULL;
+	struct call *match = nullptr;
 
 	for (size_t i = call_count; i-- > 0;) {
 		struct call *c = calls[i];
@@ -283,7 +283,7 @@ static struct call *find_call(const struct node *n, const char *client, const js
 
 void call_answered(struct node *n, const char *line, size_t len)
 {
-	json_t *message = json_loadb(line, len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
+	json_t *message = json_loadb(line, len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, nullptr);
 	json_t *body = field(message, "body");
 	const char *client = string_of(field(message, "dest"));
 	struct call *c = find_call(n, client, field(body, "in_reply_to"));
@@ -323,7 +323,7 @@ static bool is_definite(const struct call *c)
 static void judge_entry(uint64_t at)
 {
 	const struct entry *e = &history->entry[at];
-	const struct call *refused = NULL;
+	const struct call *refused = nullptr;
 	size_t allowed = 0, ran = 0;
 
 	for (size_t i = 0; i < call_count; i++) {

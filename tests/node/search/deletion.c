@@ -42,7 +42,7 @@ static const char *delete_directory(const struct node *n, enum deletion how)
 	return how == DELETE_CONTENTS ? segment : n->name;
 }
 
-/* Returns the path, or NULL if there is no such file. */
+/* Returns the path, or nullptr if there is no such file. */
 static const char *delete_file(const struct node *n, enum deletion how, uint64_t file)
 {
 	const char *path = how == DELETE_SNAPSHOT ? directory_snapshot_path(n, n->report.snapshot) :
@@ -50,7 +50,7 @@ static const char *delete_file(const struct node *n, enum deletion how, uint64_t
 
 	/* An equal copy of a full segment is harmless. */
 	if (!path || access(path, F_OK) || (how == REPLACE_SEGMENT && directory_file_has(path, "{\"next\":")))
-		return NULL;
+		return nullptr;
 	if (how == REPLACE_SEGMENT) {
 		directory_copy_file(path, "segment");
 		move("segment", path);
@@ -88,7 +88,7 @@ bool deletion_is_pending(const struct node *n)
 	if (!n->deleted)
 		return false;
 	if (is_snapshot(n->deleted))
-		return directory_snapshot(n) < strtoull(strchr(n->deleted, '/') + 1, NULL, 10);
+		return directory_snapshot(n) < strtoull(strchr(n->deleted, '/') + 1, nullptr, 10);
 	return !strstr(n->deleted, ".log") || !directory_has_dropped(n, n->deleted);
 }
 

@@ -32,9 +32,9 @@ void directory_remove(const char *path)
 /* The paths are sorted. */
 static glob_t files_in(const char *path, const char *pattern)
 {
-	glob_t files = { 0 };
+	glob_t files = {};
 
-	glob(text_of("%s/%s", path, pattern), GLOB_BRACE, NULL, &files);
+	glob(text_of("%s/%s", path, pattern), GLOB_BRACE, nullptr, &files);
 	return files;
 }
 
@@ -55,7 +55,7 @@ const char *directory_segment(const struct node *n, uint64_t file)
 {
 	glob_t files = files_of(n, "*.log");
 
-	return files.gl_pathc ? files.gl_pathv[files.gl_pathc - 1 - file % files.gl_pathc] : NULL;
+	return files.gl_pathc ? files.gl_pathv[files.gl_pathc - 1 - file % files.gl_pathc] : nullptr;
 }
 
 const char *directory_snapshot_path(const struct node *n, uint64_t index)
@@ -67,12 +67,12 @@ uint64_t directory_snapshot(const struct node *n)
 {
 	glob_t files = files_of(n, "*.snapshot");
 
-	return files.gl_pathc ? strtoull(strchr(files.gl_pathv[files.gl_pathc - 1], '/') + 1, NULL, 10) : 0;
+	return files.gl_pathc ? strtoull(strchr(files.gl_pathv[files.gl_pathc - 1], '/') + 1, nullptr, 10) : 0;
 }
 
 struct buf directory_read_file(const char *path)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd >= 0 && is_unopenable(fd)) {
@@ -110,7 +110,7 @@ void directory_copy(const char *from, const char *to)
 
 bool is_whole_snapshot(const char *text, size_t len)
 {
-	const char *last = NULL;
+	const char *last = nullptr;
 
 	for (const char *line = text, *end; line < text + len; line = end + 1) {
 		end = memchr(line, '\n', (size_t)(text + len - line));
@@ -156,7 +156,7 @@ void directory_open_journal(struct node *n)
 	n->journal_fd = memfd_create("journal", MFD_CLOEXEC);
 	if (n->journal_fd < 0 || ftruncate(n->journal_fd, sizeof(*n->journal)))
 		die(EXIT_SYSTEM, "cannot make a journal: %s", strerror(errno));
-	n->journal = mmap(NULL, sizeof(*n->journal), PROT_READ | PROT_WRITE, MAP_SHARED, n->journal_fd, 0);
+	n->journal = mmap(nullptr, sizeof(*n->journal), PROT_READ | PROT_WRITE, MAP_SHARED, n->journal_fd, 0);
 	if (n->journal == MAP_FAILED)
 		die(EXIT_SYSTEM, "cannot map a journal: %s", strerror(errno));
 }
@@ -273,7 +273,7 @@ static bool spoil(int fd, enum damage how, size_t at)
 /* The file gets the contents of the one before it, if both are segments or both are snapshots. */
 static bool replace(int fd, const glob_t *files, size_t i)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 	bool done;
 
 	if (i && strlen(files->gl_pathv[i - 1]) == strlen(files->gl_pathv[i]))
@@ -321,20 +321,20 @@ static uint64_t in_manifest(const struct node *n, const char *name)
 {
 	const char *field = strstr(directory_read_file(text_of("%s/manifest", n->name)).at, text_of("\"%s\":", name));
 
-	return field ? strtoull(strchr(field, ':') + 1, NULL, 10) : NEVER;
+	return field ? strtoull(strchr(field, ':') + 1, nullptr, 10) : NEVER;
 }
 
 bool directory_has_dropped(const struct node *n, const char *segment)
 {
 	uint64_t first = in_manifest(n, "first");
 
-	return first != NEVER && strtoull(strchr(segment, '/') + 1, NULL, 10) < first;
+	return first != NEVER && strtoull(strchr(segment, '/') + 1, nullptr, 10) < first;
 }
 
 /* Does the next start have to read this file? Only a manifest that names the newest snapshot settles that. */
 static bool is_needed(const struct node *n, const char *path, size_t at)
 {
-	uint64_t number = strtoull(strchr(path, '/') + 1, NULL, 10), snapshot = directory_snapshot(n);
+	uint64_t number = strtoull(strchr(path, '/') + 1, nullptr, 10), snapshot = directory_snapshot(n);
 	char *needed = strstr(directory_read_file(text_of("%s/manifest", n->name)).at, "\"needed\":[");
 	uint64_t segment = needed ? strtoull(strchr(needed, '[') + 1, &needed, 10) : 0;
 
@@ -342,7 +342,7 @@ static bool is_needed(const struct node *n, const char *path, size_t at)
 		return false;
 	if (strstr(path, ".snapshot"))
 		return number == snapshot;
-	if (needed && (number < segment || (number == segment && at < strtoull(needed + 1, NULL, 10))))
+	if (needed && (number < segment || (number == segment && at < strtoull(needed + 1, nullptr, 10))))
 		return false;
 	return number >= in_manifest(n, "first") && number <= in_manifest(n, "last");
 }
@@ -359,7 +359,7 @@ bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t p
 				file < SNAPSHOTS_ONLY ? "{*.snapshot,*.log}" : "*.snapshot");
 	size_t last = files.gl_pathc - 1;
 	size_t i = files.gl_pathc && file != OLDEST_SEGMENT ? last - file % SNAPSHOTS_ONLY % files.gl_pathc : 0;
-	const char *path = files.gl_pathc ? files.gl_pathv[i] : NULL;
+	const char *path = files.gl_pathc ? files.gl_pathv[i] : nullptr;
 	int fd = path ? open(path, O_RDWR | O_CLOEXEC) : -1;
 	size_t records = fd < 0 ? 0 : last_record(fd), at = byte_at(place, records);
 	bool done = false, needed = path && is_needed(n, path, at);
@@ -383,7 +383,7 @@ bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t p
 bool directory_restore_older(struct node *n, const char *older, uint64_t file)
 {
 	glob_t segments = files_of(n, "*.log"), files = files_in(older, "{*.log,*.snapshot,manifest}");
-	const char *newest = NULL;
+	const char *newest = nullptr;
 	bool done = false;
 
 	for (size_t i = 0; i < segments.gl_pathc; i++)

@@ -188,7 +188,7 @@ static unsigned weight_of(const struct fault *f)
 
 static const struct fault *draw_kind(void)
 {
-	const struct fault *chosen = NULL;
+	const struct fault *chosen = nullptr;
 	unsigned total = 0;
 
 	for (const struct fault *f = faults; f < faults + FAULTS; f++) {
@@ -280,13 +280,13 @@ static void put_arguments(struct buf *action, enum shape shape, nodeset victims)
 	}
 }
 
-/* An action that cuts these nodes off from the others, or NULL. */
+/* An action that cuts these nodes off from the others, or nullptr. */
 static const char *isolation_of(nodeset nodes)
 {
-	struct buf action = { 0 };
+	struct buf action = {};
 
 	if (!nodes)
-		return NULL;
+		return nullptr;
 	buf_puts(&action, "cut-both");
 	put_nodes(&action, nodes);
 	buf_printf(&action, " %" PRIu64, 300 + draw_below(2000));
@@ -301,12 +301,12 @@ static const char *damage_of(nodeset nodes)
 	static const char *const verbs[] = { "flip-bit", "flip-bit", "zero-block", "misdirect-block", "break-file", "remove-file" };
 
 	if (!nodes)
-		return NULL;
+		return nullptr;
 	return text_of("%s %s %" PRIu64 " %" PRIu64 " %" PRIu64, verbs[draw_below(sizeof(verbs) / sizeof(*verbs))], names_of(nodes, ""),
 		       draw_scale(3000), draw_chance(20) ? SNAPSHOTS_ONLY : draw_below(4), draw_below(1000));
 }
 
-/* The second half of a fault, or NULL. */
+/* The second half of a fault, or nullptr. */
 static const char *draw_sequel(enum shape shape, nodeset victims)
 {
 	if (shape == ROLLBACK && with.last_copies && draw_chance(80))
@@ -338,7 +338,7 @@ static const char *draw_sequel(enum shape shape, nodeset victims)
 		flooded = true;
 		return text_of("%s n%d 1600", draw_chance(70) ? "stall-disk" : "pause", slow);
 	}
-	return NULL;
+	return nullptr;
 }
 
 uint64_t draw_fault(struct buf *action)
@@ -351,7 +351,7 @@ uint64_t draw_fault(struct buf *action)
 		pace_ms = (with.minority ? 200 : DRAW(80, 200, 400, 800)) * (with.long_run ? 8 : 1) + set.disk_us / 1000;
 	if (next_action) {
 		buf_puts(action, next_action);
-		next_action = NULL;
+		next_action = nullptr;
 	} else if (f) {
 		EACH_NODE(n, f->shape == FLOOD && draw_chance(60) ? running_nodes() : 0)
 			victims = n->report.leads ? n->bit : victims;

@@ -48,12 +48,12 @@ static const char *draw_key(void)
 
 static const char *decoded(const char *name)
 {
-	return string_of(json_loads(text_of("\"%s\"", name), JSON_DECODE_ANY, NULL));
+	return string_of(json_loads(text_of("\"%s\"", name), JSON_DECODE_ANY, nullptr));
 }
 
 static const struct cell *cell_of(const char *key)
 {
-	return &latest()->state->cell[key_number(json_loads(key, JSON_DECODE_ANY, NULL))];
+	return &latest()->state->cell[key_number(json_loads(key, JSON_DECODE_ANY, nullptr))];
 }
 
 /* A request has room for one long value. */
@@ -127,10 +127,10 @@ static uint64_t lease_id(const char *name)
 	return lease ? lease->id : 1;
 }
 
-/* One of the last calls whose request or reply has this type, or NULL. */
+/* One of the last calls whose request or reply has this type, or nullptr. */
 static const struct call *recent(const char *type, size_t depth)
 {
-	const struct call *chosen = NULL;
+	const struct call *chosen = nullptr;
 
 	for (size_t i = call_count, seen = 0; i-- > 0 && call_count - i < depth && seen < 4;)
 		if ((has_type(calls[i]->request, type) || has_type(calls[i]->reply, type)) &&
@@ -238,8 +238,8 @@ static void put_foreign_sessions(void)
 
 static bool draw_merge(void)
 {
-	const struct call *page = with.merges && draw_chance(30) ? recent("sessions_ok", 200) : NULL;
-	const json_t *items = page ? field(page->reply, "items") : NULL;
+	const struct call *page = with.merges && draw_chance(30) ? recent("sessions_ok", 200) : nullptr;
+	const json_t *items = page ? field(page->reply, "items") : nullptr;
 	size_t start = out->len;
 
 	if (with.merges && !page && draw_chance(25))
@@ -281,7 +281,7 @@ static void draw_operation(const char *key)
 /* Often the lowest index with which `absent` holds, or the one before it. */
 static uint64_t draw_absent_index(const char *key)
 {
-	uint64_t lowest = model_last_deletion(latest()->state, key_number(json_loads(key, JSON_DECODE_ANY, NULL)));
+	uint64_t lowest = model_last_deletion(latest()->state, key_number(json_loads(key, JSON_DECODE_ANY, nullptr)));
 
 	return lowest && draw_chance(60) ? lowest - draw_chance(30) : draw_index();
 }
@@ -365,7 +365,7 @@ static void draw_keep(void)
 
 static void draw_watch(void)
 {
-	const struct call *old = draw_chance(60) ? recent("watch", 200) : NULL;
+	const struct call *old = draw_chance(60) ? recent("watch", 200) : nullptr;
 
 	if (old && field(old->request, "for")) {
 		json_t *copy = json_copy(old->request);
@@ -428,7 +428,7 @@ static void draw_propose(void)
 
 static void draw_change(void)
 {
-	const struct call *old = draw_chance(with.same_text ? 50 : 5) ? recent("change", 5) : NULL;
+	const struct call *old = draw_chance(with.same_text ? 50 : 5) ? recent("change", 5) : nullptr;
 	const char *name = draw_instance('r');
 
 	if (old) {
@@ -462,7 +462,7 @@ static void draw_transfer(void)
 
 static void draw_backup(void)
 {
-	const struct call *old = draw_chance(35) ? recent("backup_ok", RECENT) : NULL;
+	const struct call *old = draw_chance(35) ? recent("backup_ok", RECENT) : nullptr;
 
 	if (old) {
 		buf_printf(out, ",\"backup\":%" PRIu64 ",\"offset\":%" PRIu64, number_in(old->reply, "backup"),
@@ -498,7 +498,7 @@ static void draw_malformed(void)
 /* A request of a session comes again, mostly one whose outcome is unknown. */
 static void draw_retry(void)
 {
-	const struct call *chosen = NULL;
+	const struct call *chosen = nullptr;
 	size_t depth = DRAW(10, RECENT, 200), total = 0;
 
 	for (size_t i = call_count; i-- > 0 && call_count - i < depth;) {
@@ -532,7 +532,7 @@ static struct kind kinds[] = {
 	{ &with.registers, "change", draw_change, 60, 0 }, { &with.members, "join", draw_join, 5, 0 },
 	{ &with.members, "leave", draw_leave, 3, 0 }, { &with.anew, "join", draw_join, 3, 0 },
 	{ &with.transfers, "transfer", draw_transfer, 4, 0 }, { &with.backups, "backup", draw_backup, 8, 0 },
-	{ &always, "snapshot", NULL, 1, 0 }, { &with.snapshots, "snapshot", NULL, 1, 0 }, { &always, "status", NULL, 1, 0 },
+	{ &always, "snapshot", nullptr, 1, 0 }, { &with.snapshots, "snapshot", nullptr, 1, 0 }, { &always, "status", nullptr, 1, 0 },
 	{ &with.malformed, "", draw_malformed, 5, 0 }, { &with.sessions, "", draw_retry, 40, 0 },
 };
 

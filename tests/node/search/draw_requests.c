@@ -156,8 +156,8 @@ uint64_t draw_request(struct buf *action)
 		pace_ms = DRAW(8, 20, 50) * (with.long_run ? 12 : with.slow_disk ? 2 : 1);
 	out->len = 0;
 	if (!follows || probed) {
-		draft.node = NULL;
-		draft.client = NULL;
+		draft.node = nullptr;
+		draft.client = nullptr;
 	}
 	if (world.rolled_back)
 		return NEVER;

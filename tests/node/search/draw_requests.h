@@ -9,8 +9,8 @@ enum { RECENT = 40 };                   /* calls */
 /* The request that is being drawn. */
 struct draft {
 	struct buf body;                /* without its closing brace */
-	struct node *node;              /* NULL: any member */
-	const char *client;             /* NULL: any */
+	struct node *node;              /* nullptr: any member */
+	const char *client;             /* nullptr: any */
 	uint64_t counter;               /* for ids and values that occur only once in a run */
 };
 

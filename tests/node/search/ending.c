@@ -28,13 +28,13 @@ static const struct probe store_probes[] = {
 	{ .type = "release", .fields = ",\"lease\":\"other\"" },
 	{ .type = "watch", .fields = ",\"key\":\"probe\"" },
 	{ .type = "sessions", .fields = ",\"limit\":1" },
-	{ 0 },
+	{},
 };
-static const struct probe machine_probes[] = { { .type = "apply", .fields = ",\"command\":0" }, { 0 } };
+static const struct probe machine_probes[] = { { .type = "apply", .fields = ",\"command\":0" }, {} };
 static const struct probe register_probes[] = {
 	{ .type = "propose", .fields = ",\"instance\":\"probe\",\"value\":\"probe\"" },
 	{ .type = "change", .fields = ",\"instance\":\"r1\"" },
-	{ 0 },
+	{},
 };
 
 static const struct probe full_probes[] = {
@@ -42,7 +42,7 @@ static const struct probe full_probes[] = {
 	{ .type = "read", .fields = ",\"key\":\"probe\"" },
 	{ .type = "keep", .fields = ",\"lease\":\"probe\"" },
 	{ .type = "release", .fields = ",\"lease\":\"probe\"" },
-	{ 0 },
+	{},
 };
 
 static struct probe probes[NODES][PROBES_MAX];
@@ -66,7 +66,7 @@ static struct node *leader(void)
 	EACH_NODE(n, set.down_full ? running_nodes() & members() : healthy())
 		if (n->report.leads)
 			return n;
-	return NULL;
+	return nullptr;
 }
 
 /* --- Whether the manual promises progress --- */
@@ -465,7 +465,7 @@ static bool survives_full_disks(void)
 		add_probes(n, full_probes);
 	}
 	loads = true;
-	keep_busy(NULL);
+	keep_busy(nullptr);
 	run_for(500 * MS);
 	loads = false;
 	if (set.seed % 2 && leader())
@@ -611,7 +611,7 @@ bool ending(void)
 		return false;
 	}
 	loads = !set.idle;
-	keep_busy(NULL);
+	keep_busy(nullptr);
 	reached = (set.idle || reach(a_healthy_node_leads)) && reach(are_repaired) && reach(are_taken_in) &&
 		  reach(a_node_joins_and_leaves) && reach(the_leader_changes);
 	loads = false;

@@ -24,13 +24,13 @@ static uint64_t number_after(const char *line, const char *name)
 {
 	const char *at = strstr(line, name);
 
-	return at ? strtoull(at + strlen(name), NULL, 10) : NEVER;
+	return at ? strtoull(at + strlen(name), nullptr, 10) : NEVER;
 }
 
 static void add_data(struct buf *head, const char *line)
 {
 	static const char written[] = "\"'\\`", meant[] = "'\"`\\";
-	json_t *message = json_loads(line, 0, NULL);
+	json_t *message = json_loads(line, 0, nullptr);
 
 	if (!message)
 		found("a fragment is no JSON", "%s", line);
@@ -63,7 +63,7 @@ const char *fragments_head(const struct node *from, const struct node *to, const
 	struct buf *head;
 
 	if (lane >= LANES || (id == s->id && seq < s->next))
-		return NULL;
+		return nullptr;
 	world.fragment_ns = world.now_ns;
 	s->id = id;
 	s->next = seq + 1;
@@ -71,10 +71,10 @@ const char *fragments_head(const struct node *from, const struct node *to, const
 	if (!offset)
 		head->len = 0;
 	if (offset >= HEAD_BYTES || offset != head->len)
-		return NULL;
+		return nullptr;
 	add_data(head, line);
 	if (head->len < HEAD_BYTES && head->len < number_after(line, "\"bytes\":"))
-		return NULL;
+		return nullptr;
 	return without_last_field(head);
 }
 

@@ -198,8 +198,8 @@ static uint64_t next_number(char **text)
 static void take_new(struct node *n, struct entry e, const char *texts, size_t command_len)
 {
 	tell("%s applies %" PRIu64 " %.700s", n->name, history->top + 1, texts);
-	e.command = json_loadb(texts, command_len, 0, NULL);
-	e.answer = json_loads(texts + command_len, 0, NULL);
+	e.command = json_loadb(texts, command_len, 0, nullptr);
+	e.answer = json_loads(texts + command_len, 0, nullptr);
 	if (!e.command || !e.answer) {
 		found("an entry or its answer is no JSON", "%s", texts);
 		run_end();

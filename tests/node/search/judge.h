@@ -24,7 +24,7 @@ struct key_timer {
 
 /* In a state, indexes are those that clients see: the number of the entry plus `offset`. */
 struct cell {
-	json_t *value;                  /* NULL: the key does not exist */
+	json_t *value;                  /* nullptr: the key does not exist */
 	uint64_t index;
 	const char *lease;              /* to which it is bound */
 	bool lock;
@@ -91,7 +91,7 @@ struct history {
 /* A request that a node got. */
 struct call {
 	char client[16];
-	json_t *request, *reply;        /* reply: NULL until it comes */
+	json_t *request, *reply;        /* reply: nullptr until it comes */
 	uint64_t meaning, packed_meaning;       /* the second is that of a write without its msg_id */
 	struct node *node;
 	unsigned life;
@@ -164,7 +164,7 @@ json_t *model_missing_needs(void);
 const struct lease *model_lease(const struct state *, const char *name);
 /* True if both names of sessions or leases start with the same @CLIENT/, or neither has a client. */
 bool model_same_client(const char *, const char *);
-/* The token of the lease, JSON's null while it waits, or NULL if it wants no lock. */
+/* The token of the lease, JSON's null while it waits, or nullptr if it wants no lock. */
 json_t *model_token(const struct state *, const struct lease *);
 bool model_lacks(const struct state *, const json_t *request);
 bool model_only_reads(const json_t *request);
@@ -241,7 +241,7 @@ static inline uint64_t visible(uint64_t at)
 extern struct call **calls;
 extern size_t call_count;
 
-/* Returns NULL if the node does not run or belongs to another cluster. */
+/* Returns nullptr if the node does not run or belongs to another cluster. */
 struct call *call(const char *client, struct node *, const char *body);
 /* A request of the conductor itself, with a msg_id that no plan uses. Each of the fields follows a comma. */
 struct call *call_own(struct node *, const char *type, const char *fields);
@@ -290,11 +290,11 @@ void judge_register(const struct call *);
 json_t *register_value(const char *name);
 /* `records` maps names to the records of a backup. Checks that they are no older than this time. */
 void registers_judge_backup(const json_t *records, uint64_t sent_ns);
-/* A new cluster has these registers; NULL: they are unknown. */
+/* A new cluster has these registers; nullptr: they are unknown. */
 void registers_begin(const json_t *records);
 
 struct backup {
-	const struct history *history;  /* NULL: there is none yet */
+	const struct history *history;  /* nullptr: there is none yet */
 	uint64_t index;
 	struct buf text;
 	json_t *registers;

@@ -27,12 +27,12 @@ static json_t *records_of(const struct buf *text)
 	json_t *records = json_array();
 
 	if (!is_whole_snapshot(text->at, text->len))
-		return NULL;
+		return nullptr;
 	for (const char *line = text->at, *end; line < text->at + text->len; line = end + 1) {
 		end = memchr(line, '\n', (size_t)(text->at + text->len - line));
 		if (json_array_append_new(records, json_loadb(line + CHECKSUM_BYTES,
-							      (size_t)(end - line - CHECKSUM_BYTES), 0, NULL)))
-			return NULL;
+							      (size_t)(end - line - CHECKSUM_BYTES), 0, nullptr)))
+			return nullptr;
 	}
 	return records;
 }

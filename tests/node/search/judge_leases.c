@@ -36,12 +36,12 @@ struct course {
 
 static struct course course_of(const struct call *c, const char *name, uint64_t id)
 {
-	struct course course = { 0 };
+	struct course course = {};
 
 	for (uint64_t at = c->low; at <= history->top; at++) {
 		const struct state *state = history->entry[at].state;
 		const struct lease *lease = model_lease(state, name);
-		const json_t *token = lease ? model_token(state, lease) : NULL;
+		const json_t *token = lease ? model_token(state, lease) : nullptr;
 
 		if (!lease || (id && lease->id != id)) {
 			course.was_missing = true;

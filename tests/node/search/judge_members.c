@@ -46,7 +46,7 @@ static uint64_t end_of(const struct call *c)
  */
 static void judge_hand_over(const struct hand_over *h)
 {
-	struct call *cause = NULL;
+	struct call *cause = nullptr;
 
 	for (size_t i = 0; i < call_count && calls[i]->sent_ns <= h->ns; i++) {
 		struct call *c = calls[i];

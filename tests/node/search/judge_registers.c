@@ -41,7 +41,7 @@ static struct reg *reg_of(const char *name)
 
 static unsigned number_of(const json_t *value)
 {
-	return (unsigned)strtoul(string_of(value), NULL, 10) % REGISTER_VALUES_MAX;
+	return (unsigned)strtoul(string_of(value), nullptr, 10) % REGISTER_VALUES_MAX;
 }
 
 static bool leads_to(unsigned earlier, unsigned later)
@@ -174,7 +174,7 @@ void registers_begin(const json_t *records)
 		const json_t *record = field(records, r->name);
 		bool changes = json_is_true(field(record, "change"));
 
-		r->chosen = changes ? NULL : field(record, "value");
+		r->chosen = changes ? nullptr : field(record, "value");
 		r->tip = changes ? number_of(field(record, "value")) : 0;
 		r->chosen_ns = values[r->tip].seen_ns = world.now_ns;
 	}

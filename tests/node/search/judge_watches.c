@@ -91,7 +91,7 @@ static const struct call *asker_of(const struct node *n, const char *client, con
 		if (from ? from == *start : *start > visible(c->low))
 			return c;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static struct watch *begin(const struct node *n, const char *client, const json_t *reply)
@@ -176,6 +176,6 @@ void watches_settle(void)
 
 		if (!w->ended && n->pid && n->life == w->call->life && !n->gone && !field(w->call->request, "for") &&
 		    due_keys(w))
-			wrong(w, "a watch falls silent", NULL);
+			wrong(w, "a watch falls silent", nullptr);
 	}
 }

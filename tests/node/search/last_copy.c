@@ -51,7 +51,7 @@ static bool parse_number(const char *json, const char *begin, uint64_t *number)
 {
 	if (strncmp(json, begin, strlen(begin)) != 0)
 		return false;
-	*number = strtoull(json + strlen(begin), NULL, 10);
+	*number = strtoull(json + strlen(begin), nullptr, 10);
 	return true;
 }
 
@@ -60,7 +60,7 @@ static void add_keys(struct holdings *h, const char *text, enum copy copy, uint6
 	static const char prefix[] = "\"" PROBE_KEY_PREFIX;
 
 	while ((text = strstr(text, prefix))) {
-		size_t number = strtoull(text += strlen(prefix), NULL, 10) % ROLLBACK_PROBES_MAX;
+		size_t number = strtoull(text += strlen(prefix), nullptr, 10) % ROLLBACK_PROBES_MAX;
 
 		if (copy > h->copy[number])
 			h->copy[number] = copy;
@@ -106,10 +106,10 @@ static void add_segment(struct holdings *h, struct buf text)
 static const struct holdings *read_holdings(const char *pattern, enum copy in_snapshot)
 {
 	static struct holdings h;
-	glob_t files = { 0 };
+	glob_t files = {};
 
 	memset(&h, 0, sizeof(h));
-	glob(text_of("%s/{*.log,*.snapshot}", pattern), GLOB_BRACE, NULL, &files);
+	glob(text_of("%s/{*.log,*.snapshot}", pattern), GLOB_BRACE, nullptr, &files);
 	for (size_t i = 0; i < files.gl_pathc; i++) {
 		struct buf text = directory_read_file(files.gl_pathv[i]);
 
@@ -135,7 +135,7 @@ static uint64_t fact(const json_t *term, size_t position)
 /* Returns the terms of a record, of which the newest has committed this index. */
 static json_t *terms_of(const char *record, uint64_t commit)
 {
-	json_t *terms = field(json_loads(record ? record : "", 0, NULL), "lineage");
+	json_t *terms = field(json_loads(record ? record : "", 0, nullptr), "lineage");
 	json_t *newest = json_array_get(terms, json_array_size(terms) - 1);
 
 	if (newest && commit > fact(newest, COMMIT))

@@ -71,7 +71,7 @@ static void run_seeds(void)
 	char name[64];
 
 	for (uint64_t seed = options.from; seed <= options.to && trial_seconds() < options.seconds; seed++) {
-		const struct outcome *outcome = trial(NULL, seed);
+		const struct outcome *outcome = trial(nullptr, seed);
 
 		snprintf(name, sizeof(name), "seed %" PRIu64, seed);
 		for (unsigned i = 0; i < outcome->findings; i++)
@@ -95,7 +95,7 @@ static void run_plan(const char *path)
 {
 	FILE *file = fopen(path, "re");
 	const struct outcome *outcome;
-	char *plan = NULL;
+	char *plan = nullptr;
 	size_t room = 0;
 
 	if (!file || getdelim(&plan, &room, '\0', file) < 0)
@@ -134,14 +134,14 @@ static bool take_value(const char *name, const char *value)
 		return sscanf(value, "%lf", &options.shrink_seconds) == 1;
 	if (!strcmp(name, "--into"))
 		return *(options.into = value);
-	return !strcmp(name, "--bin") && (world.bin = realpath(value, NULL));
+	return !strcmp(name, "--bin") && (world.bin = realpath(value, nullptr));
 }
 
 /* Returns the number of words taken, or 0 for a bad one. */
 static int take_option(char **word)
 {
 	bool *flag = !strcmp(*word, "--first") ? &options.first : !strcmp(*word, "--tap") ? &options.tap :
-		!strcmp(*word, "--transcript") ? &world.tells : NULL;
+		!strcmp(*word, "--transcript") ? &world.tells : nullptr;
 
 	if (flag)
 		return *flag = true;
@@ -156,7 +156,7 @@ int main(int argc, char **argv)
 	int at = 1;
 
 	err_tool("search");
-	setvbuf(stdout, NULL, _IOLBF, 0);
+	setvbuf(stdout, nullptr, _IOLBF, 0);
 	for (int taken; at < argc && (*argv[at] == '-' || *argv[at] == '+'); at += taken) {
 		taken = take_option(argv + at);
 		if (!taken) {

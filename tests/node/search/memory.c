@@ -76,7 +76,7 @@ static size_t tolerated_excess_bytes(void)
 	static size_t measured, burst, most;
 
 	for (; measured < call_count; measured++) {
-		size_t bytes = json_dumpb(calls[measured]->request, NULL, 0, 0);
+		size_t bytes = json_dumpb(calls[measured]->request, nullptr, 0, 0);
 		bool continues_burst = measured && calls[measured]->sent_ns == calls[measured - 1]->sent_ns;
 
 		burst = bytes + (continues_burst ? burst : 0);

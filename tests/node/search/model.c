@@ -191,13 +191,13 @@ const struct lease *model_lease(const struct state *s, const char *name)
 	for (unsigned i = 0; i < s->leases; i++)
 		if (!strcmp(s->lease[i].name, name))
 			return &s->lease[i];
-	return NULL;
+	return nullptr;
 }
 
 json_t *model_token(const struct state *s, const struct lease *lease)
 {
 	if (lease->lock == NO_KEY)
-		return NULL;
+		return nullptr;
 	if (strcmp(string_of(s->cell[lease->lock].value), lease->name))
 		return json_null();
 	return json_integer((json_int_t)s->cell[lease->lock].index);

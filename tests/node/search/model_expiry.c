@@ -33,7 +33,7 @@ bool model_may_collide(const struct state *s, uint64_t index)
 struct key_timer model_new_timer(const struct state *s, const json_t *ttl, uint64_t index)
 {
 	if (!json_is_integer(ttl))
-		return (struct key_timer){ 0 };
+		return (struct key_timer){};
 	return (struct key_timer){ .ttl_ms = (uint64_t)json_integer_value(ttl), .index = index, .entry = index - s->offset };
 }
 

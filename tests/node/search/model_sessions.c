@@ -12,7 +12,7 @@ enum { WINDOW = 16, SEQ_MAX = 256, AGE_FACTOR_6 = 256 };
 #define STAMPS "faultline:stamps"       /* not a session: it carries the stamps of a group to another */
 
 struct turn {
-	json_t *answer;                 /* NULL: the request has not come */
+	json_t *answer;                 /* nullptr: the request has not come */
 	uint64_t at;
 	bool guarded;                   /* it ran here with a stamp */
 };
@@ -276,7 +276,7 @@ static const json_t *item_of(const json_t *items, const char *name)
 	for (size_t i = 0; i < json_array_size(items); i++)
 		if (!strcmp(name_of(json_array_get(items, i)), name))
 			return json_array_get(items, i);
-	return NULL;
+	return nullptr;
 }
 
 /* Only the limits may leave a session out. The stamps then have to keep its requests from running in another group. */

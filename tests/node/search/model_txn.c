@@ -83,7 +83,7 @@ static struct key_timer timer_after(const struct txn *t, const json_t *operation
 	const json_t *operand = json_array_get(operation, 2);
 
 	if (is(operation, "w") || is(operation, "d"))
-		return (struct key_timer){ 0 };
+		return (struct key_timer){};
 	if (!is(operation, "ttl"))
 		return t->state.cell[key].timer;
 	if (!strcmp(string_of(operand), "keep"))
@@ -144,26 +144,26 @@ static void get(const struct txn *t, json_t *echo, int key, const json_t *said)
 		json_array_append_new(echo, json_integer((json_int_t)remaining_ms));
 }
 
-/* Returns NULL, or the error that refuses the transaction. `said` is the node's result for this operation. */
+/* Returns nullptr, or the error that refuses the transaction. `said` is the node's result for this operation. */
 static json_t *run_operation(struct txn *t, json_t *echo, size_t place, const json_t *said)
 {
 	json_t *value;
 	int key;
 
 	if (is(echo, "session"))
-		return json_equal(json_array_get(echo, 1), field(t->request, "session")) ? model_error(ABORT) : NULL;
+		return json_equal(json_array_get(echo, 1), field(t->request, "session")) ? model_error(ABORT) : nullptr;
 	key = key_number(json_array_get(echo, 1));
 	if (is_condition(echo))
-		return holds(t, echo, key) ? NULL : failed_condition(&t->state.cell[key], place);
+		return holds(t, echo, key) ? nullptr : failed_condition(&t->state.cell[key], place);
 	if (is(echo, "get")) {
 		get(t, echo, key, said);
-		return NULL;
+		return nullptr;
 	}
 	if (!is(echo, "r"))
-		return change(t, echo, key) ? NULL : model_error(ABORT);
+		return change(t, echo, key) ? nullptr : model_error(ABORT);
 	value = t->state.cell[key].value;
 	json_array_set(echo, 2, value ? value : json_null());
-	return NULL;
+	return nullptr;
 }
 
 json_t *model_txn(struct state *s, const json_t *request, uint64_t index, bool logged, const json_t *said)

@@ -81,7 +81,7 @@ void run_until(const uint64_t *end_ns)
 {
 	for (;;) {
 		uint64_t next_ns = timers ? heap->at_ns : NEVER;
-		struct node *next = NULL;
+		struct node *next = nullptr;
 
 		EACH_NODE(n, world.all)
 			if (due_ns(n) < next_ns) {

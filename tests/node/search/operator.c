@@ -138,11 +138,11 @@ const char *names_of(nodeset nodes, const char *quote)
 
 static struct arguments basic_arguments(const struct node *n)
 {
-	struct arguments a = { 0 };
+	struct arguments a = {};
 
-	add(&a, text_of("%s/%s-node", world.bin, set.paxos ? "paxos" : "raft"), NULL);
+	add(&a, text_of("%s/%s-node", world.bin, set.paxos ? "paxos" : "raft"), nullptr);
 	add(&a, "--id", n->name);
-	add(&a, set.in_memory ? "--volatile" : "--data", set.in_memory ? NULL : n->name);
+	add(&a, set.in_memory ? "--volatile" : "--data", set.in_memory ? nullptr : n->name);
 	return a;
 }
 
@@ -177,9 +177,9 @@ static void add_options(struct arguments *a, const struct node *n)
 	if (set.metrics)
 		add(a, "--metrics", text_of("%s.prom", n->name));
 	if (set.lease_reads)
-		add(a, "--lease-reads", NULL);
+		add(a, "--lease-reads", nullptr);
 	if (set.wait_for_all)
-		add(a, "--wait-for-all", NULL);
+		add(a, "--wait-for-all", nullptr);
 }
 
 void operator_start(struct node *n)
@@ -195,12 +195,12 @@ void operator_start(struct node *n)
 		repair_replace_directory(n, 0);
 		return;
 	}
-	n->deleted = NULL;
+	n->deleted = nullptr;
 	add_options(&a, n);
 	if (set.paxos)
 		add_paxos_options(&a, n);
 	if (n->joins)
-		add(&a, "--join", NULL);
+		add(&a, "--join", nullptr);
 	else if (!by_init)
 		add(&a, "--nodes", names_of(world.first, ""));
 	if (n->restores && !n->joins && !(n->flushed && set.seed % 2))
@@ -220,7 +220,7 @@ static void prepare(struct node *n, const char *option, const char *nodes)
 {
 	struct arguments a = basic_arguments(n);
 
-	add(&a, option, NULL);
+	add(&a, option, nullptr);
 	if (nodes) {
 		add(&a, "--nodes", nodes);
 		add_paxos_options(&a, n);
@@ -251,7 +251,7 @@ void operator_begin(void)
 	most_voters = (unsigned)set.first;
 	world.first = (1U << set.first) - 1;
 	world.all = (1U << (set.first + set.spare)) - 1;
-	history_begin(NULL, 0, 0, world.first);
+	history_begin(nullptr, 0, 0, world.first);
 	for (unsigned i = 0; i < NODES; i++) {
 		struct node *n = &world.node[i];
 
@@ -277,7 +277,7 @@ void operator_forget_directory(struct node *n)
 	n->owed = n->bit & latest()->voters || (n->owed && n->bit & members());
 	n->flushed = n->settled = n->incarnation = n->announced = n->admitted = n->met = 0;
 	n->damaged = n->retiring = n->rejoins = false;
-	n->deleted = NULL;
+	n->deleted = nullptr;
 	n->lost = true;
 	n->directories++;
 }
@@ -397,7 +397,7 @@ void operator_members_changed(nodeset voters, nodeset learners)
 	}
 	EACH_NODE(n, (voters | learners) & ~members()) {
 		n->retiring = n->bit & voters;
-		n->leave = NULL;
+		n->leave = nullptr;
 		after(random_below(&world.dice, 3 * SECOND >> random_below(&world.dice, 6)), retire, n);
 	}
 }
@@ -482,17 +482,17 @@ void operator_begin_anew(struct node *n)
 		return;
 	process_kill(n);
 	abandon(world.all & ~n->bit);
-	prepare(n, "--new-cluster-may-lose-writes", NULL);
+	prepare(n, "--new-cluster-may-lose-writes", nullptr);
 	last = strstr(process_errors(n), words);
 	if (!last)
 		run_end();      /* its log had a change that left it alone already */
 	world.began_anew = true;
 	/* Paxos turns the slots from the first missing one on into no-ops. */
-	inherited = strtoull(last + strlen(words), NULL, 10) + 1;
+	inherited = strtoull(last + strlen(words), nullptr, 10) + 1;
 	while (set.paxos && !directory_has(n, text_of("{\"cluster_id\":1,\"after\":%" PRIu64 "}", inherited)))
 		inherited++;
 	history_begin(history, directory_snapshot(n), inherited, n->bit);
-	registers_begin(NULL);
+	registers_begin(nullptr);
 	n->history = history;
 	n->settled = 0;
 	n->restores = false;

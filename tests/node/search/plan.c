@@ -28,11 +28,11 @@ static const struct knob small[] = {
 	{ "FORWARD_LINE_BYTES", 128 }, { "SNAPSHOT_CHUNK_BYTES", K }, { "BACKUP_CHUNK_BYTES", K },
 	{ "PAXOS_TEXT_BYTES_MAX", K }, { "SNAPSHOT_HOLD_BYTES", 256 << 10 }, { "MACHINE_WAITING_BYTES_MAX", K },
 	{ "LOG_BLOCK_BYTES", 512 }, { "WATCH_PIECE_BYTES", K }, { "WATCH_AHEAD_BYTES", K },
-	{ "MACHINE_CHECKS_KEPT", 256 }, { NULL, 0 },
+	{ "MACHINE_CHECKS_KEPT", 256 }, { nullptr, 0 },
 };
 static const struct knob few_answers[] = {
 	{ "KV_ANSWER_BYTES_MAX", 128 }, { "KV_ANSWERS_BYTES_MAX", 4608 }, { "KV_TXN_SESSIONS_BYTES_MAX", 2 << 10 },
-	{ "KV_ANSWER_SMALL_BYTES", 40 }, { NULL, 0 },
+	{ "KV_ANSWER_SMALL_BYTES", 40 }, { nullptr, 0 },
 };
 
 static struct knob knobs[KNOBS_MAX];
@@ -44,7 +44,7 @@ static const struct knob *find_knob(const char *name)
 	for (size_t i = 0; i < knob_count; i++)
 		if (!strcmp(knobs[i].name, name))
 			return &knobs[i];
-	return NULL;
+	return nullptr;
 }
 
 uint64_t plan_knob(const char *name, uint64_t usual)
@@ -79,7 +79,7 @@ static bool take_line(const char *line)
 	if (sscanf(line, "set %63s %" SCNu64, name, &value) == 2)
 		return take_setting(name, value);
 	if (sscanf(line, "knob %63s %" SCNu64, name, &value) == 2) {
-		add_knobs((struct knob[]){ { must_strdup(name), value }, { NULL, 0 } });
+		add_knobs((struct knob[]){ { must_strdup(name), value }, { nullptr, 0 } });
 		return true;
 	}
 	if (sscanf(line, "%" SCNu64 " %n", &value, &used) != 1)
@@ -95,14 +95,14 @@ void plan_read(const char *text)
 	char *rest;
 
 	copy = must_strdup(text);
-	for (char *line = strtok_r(copy, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
+	for (char *line = strtok_r(copy, "\n", &rest); line; line = strtok_r(nullptr, "\n", &rest))
 		if (!take_line(line))
 			die(EXIT_DATA, "not a line of a plan: '%.60s'", line);
 	if (set.few_answers)
 		add_knobs(few_answers);
 	if (set.small)
 		add_knobs(small);
-	add_knobs((struct knob[]){ { "SEGMENT_BYTES_MIN", 4 << 10 }, { NULL, 0 } });
+	add_knobs((struct knob[]){ { "SEGMENT_BYTES_MIN", 4 << 10 }, { nullptr, 0 } });
 }
 
 char **plan_environment(void)

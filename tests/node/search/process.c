@@ -52,7 +52,7 @@ static void spawn(struct node *n, const char *const *argv)
 	posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
 	posix_spawn_file_actions_addopen(&files, STDERR_FILENO, text_of("%s.err", n->name),
 					 O_WRONLY | O_CREAT | O_TRUNC, 0600);
-	failed = posix_spawn(&n->pid, argv[0], &files, NULL, arguments, plan_environment());
+	failed = posix_spawn(&n->pid, argv[0], &files, nullptr, arguments, plan_environment());
 	if (failed)
 		die(EXIT_SYSTEM, "cannot start '%s': %s", argv[0], strerror(failed));
 	posix_spawn_file_actions_destroy(&files);
@@ -67,7 +67,7 @@ void process_start(struct node *n, const char *const *argv)
 	uint64_t dice = set.seed << 24 | n->bit << 16 | ++n->life;
 
 	if (world.tells) {
-		struct buf words = { 0 };
+		struct buf words = {};
 
 		for (size_t i = 1; argv[i]; i++)
 			buf_printf(&words, " %s", argv[i]);
@@ -187,7 +187,7 @@ static int reap(struct node *n)
 /* Earlier lines may be about damage that the node has repaired since. */
 static bool last_line_has(const char *errors, const char *words)
 {
-	const char *last = *errors ? memrchr(errors, '\n', strlen(errors) - 1) : NULL;
+	const char *last = *errors ? memrchr(errors, '\n', strlen(errors) - 1) : nullptr;
 
 	return strstr(last ? last : errors, words);
 }
@@ -281,7 +281,7 @@ static void note_capture(struct node *n, const struct report *report)
 /* False: the node has died without a report. */
 static bool read_report(struct node *n, struct buf *output)
 {
-	struct report report = { 0 };
+	struct report report = {};
 
 	output->len = 0;
 	while (output->len < sizeof(report) + report.output_bytes) {
@@ -318,11 +318,11 @@ static bool read_report(struct node *n, struct buf *output)
 static void note_hello(struct node *n, const struct node *to, const char *line)
 {
 	static const char name[] = "\"incarnation\":";
-	const char *number = n->lost ? strstr(line, name) : NULL;
+	const char *number = n->lost ? strstr(line, name) : nullptr;
 
 	/* A power failure can undo the incarnation of a rejection, but not that of a hello. */
 	if (number && (!n->incarnation || !strncmp(type_in(line), "hello\"", strlen("hello\""))))
-		n->incarnation = strtoull(number + strlen(name), NULL, 10);
+		n->incarnation = strtoull(number + strlen(name), nullptr, 10);
 	if (!(n->met & to->bit) && strstr(line, "\"hello_ok\""))
 		n->met |= to->bit;
 }
@@ -337,7 +337,7 @@ static void judge_incarnation(struct node *n, const char *line)
 	/* Raft does not wait for the disk before it rejects a message. */
 	if (!text || (!set.paxos && strncmp(type, "hello\"", strlen("hello\""))))
 		return;
-	number = strtoull(text + strlen(name), NULL, 10);
+	number = strtoull(text + strlen(name), nullptr, 10);
 	if (number != n->announced && !n->damaged && !set.in_memory &&
 	    (n->announced || !directory_has(n, text_of("%" PRIu64, number))))
 		found("a node sends an incarnation that is not durable", "%s", line);

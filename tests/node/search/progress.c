@@ -225,5 +225,5 @@ static void check(void *unused)
 void progress_begin(void)
 {
 	if (set.progress)
-		check(NULL);
+		check(nullptr);
 }

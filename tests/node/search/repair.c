@@ -65,11 +65,11 @@ void repair_note_report(struct node *n, const struct report *report)
 	n->rejoins &= report->rejoins;
 	/* A segment without records is simply prepared again. */
 	if (n->deleted && n->deleted_no_records && report->repaired > n->report.repaired && !report->repairs)
-		n->deleted = NULL;
+		n->deleted = nullptr;
 	if (n->damaged && !report->repairs && report->scrubs >= n->scrubs_to_repair && !deletion_is_pending(n)) {
 		tell("%s has intact files", n->name);
 		n->damaged = false;
-		n->deleted = NULL;
+		n->deleted = nullptr;
 	}
 }
 

@@ -18,7 +18,7 @@ static void found_directory(struct node *n)
 	EACH_NODE(other, world.first & ~1U)
 		names = text_of("%s,%s", names, other->name);
 	process_start(n, (const char *[]){ text_of("%s/paxos-node", world.bin), "--id", n->name, "--data", n->name,
-					   "--founding", "--nodes", names, NULL });
+					   "--founding", "--nodes", names, nullptr });
 	n->may_end = n->order.input_ends = true;
 	n->off_ns = n->order.disk_ns = 0;
 	n->order.turns = UINT32_MAX;
@@ -75,8 +75,8 @@ void rival_begin(const struct node *survivor, uint64_t moment_ns)
 	}
 	parted_ns = world.now_ns;
 	contact_ns = moment_ns;
-	flap(NULL);
-	after(RIVALRY_NS, finish_run, NULL);
+	flap(nullptr);
+	after(RIVALRY_NS, finish_run, nullptr);
 	world.apart_ns = world.now_ns + 2 * RIVALRY_NS;
 }
 

@@ -134,7 +134,7 @@ static void begin(void)
 	world.rolled_back = probing = true;
 	EACH_NODE(n, world.all)
 		replica_of(n)->state_hash = history->entry[n->applied].state_hash;
-	keep_probing(NULL);
+	keep_probing(nullptr);
 }
 
 void rollback_copy(struct node *n)
@@ -210,7 +210,7 @@ static bool all_serve(void)
 
 static bool all_agree(void)
 {
-	const struct node *first = NULL;
+	const struct node *first = nullptr;
 
 	EACH_NODE(n, running_nodes()) {
 		first = first ? first : n;

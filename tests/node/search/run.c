@@ -101,7 +101,7 @@ void run_event(const struct node *n, const char *name)
 
 static void draw_action(void)
 {
-	struct buf line = { 0 };
+	struct buf line = {};
 	size_t start;
 
 	buf_printf(&line, "%" PRIu64 " ", world.now_ns / 1000);

@@ -76,7 +76,7 @@ static size_t state_bytes(const struct state *state)
 	size_t bytes = (size_t)state->leases * RECORD_BYTES;
 
 	for (const struct cell *cell = state->cell; cell < state->cell + KEYS_MAX; cell++)
-		bytes += cell->value ? json_dumpb(cell->value, NULL, 0, JSON_ENCODE_ANY) + RECORD_BYTES : 0;
+		bytes += cell->value ? json_dumpb(cell->value, nullptr, 0, JSON_ENCODE_ANY) + RECORD_BYTES : 0;
 	return bytes;
 }
 
@@ -111,9 +111,9 @@ static size_t largest_state_bytes(bool with_unapplied)
 		const struct call *c = calls[i];
 
 		if ((with_unapplied && !c->entry) || may_be_in_register(c) || field(c->request, "session"))
-			most += json_dumpb(c->request, NULL, 0, 0) + RECORD_BYTES;
+			most += json_dumpb(c->request, nullptr, 0, 0) + RECORD_BYTES;
 		if (field(c->request, "session"))
-			most += c->entry ? json_dumpb(c->reply, NULL, 0, 0) : plan_knob("KV_ANSWER_BYTES_MAX", 64 << 10);
+			most += c->entry ? json_dumpb(c->reply, nullptr, 0, 0) : plan_knob("KV_ANSWER_BYTES_MAX", 64 << 10);
 	}
 	return most + 2 * world.register_bytes;
 }

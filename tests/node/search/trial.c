@@ -36,7 +36,7 @@ static void enter(const char *directory)
 	CPU_ZERO(&one);
 	CPU_SET(sched_getcpu(), &one);
 	sched_setaffinity(0, sizeof(one), &one);
-	sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){ 0 });
+	sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){});
 	setrlimit(RLIMIT_CPU, &(struct rlimit){ PROCESSOR_SECONDS_MAX, PROCESSOR_SECONDS_MAX + 1 });
 	setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
 	signal(SIGPIPE, SIG_IGN);
@@ -53,7 +53,7 @@ const struct outcome *trial(const char *plan, uint64_t seed)
 	pid_t pid;
 
 	if (!outcome)
-		outcome = mmap(NULL, sizeof(*outcome), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+		outcome = mmap(nullptr, sizeof(*outcome), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	snprintf(directory, sizeof(directory), "%s/search.XXXXXX", access("/dev/shm", W_OK) ? "/tmp" : "/dev/shm");
 	if (outcome == MAP_FAILED || !mkdtemp(directory))
 		die(EXIT_SYSTEM, "cannot prepare a run: %s", strerror(errno));
@@ -84,7 +84,7 @@ struct lines {
 /* Without `skipped` lines from `from` on. */
 static char *join(const struct lines *all, size_t from, size_t skipped)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	for (size_t i = 0; i < all->count; i++)
 		if (i < from || i >= from + skipped)
@@ -129,10 +129,10 @@ char *trial_shrink(const char *plan, const char *kind, double seconds)
 {
 	double end = trial_seconds() + seconds;
 	char *copy = must_strdup(plan), *rest, *shrunk;
-	struct lines all = { 0 };
+	struct lines all = {};
 	size_t room = 0;
 
-	for (char *line = strtok_r(copy, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
+	for (char *line = strtok_r(copy, "\n", &rest); line; line = strtok_r(nullptr, "\n", &rest)) {
 		MUST_RESERVE(all.line, room, all.count + 1);
 		all.line[all.count] = line;
 		all.count += *line != '#';

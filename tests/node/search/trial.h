@@ -4,7 +4,7 @@
 
 #include "tests/node/search/world.h"
 
-/* Runs the plan, or the seed if `plan` is NULL. The outcome is valid until the next trial. */
+/* Runs the plan, or the seed if `plan` is nullptr. The outcome is valid until the next trial. */
 const struct outcome *trial(const char *plan, uint64_t seed);
 /* Returns a part of the plan that has a finding of this kind too. It takes at most about this much processor time. */
 char *trial_shrink(const char *plan, const char *kind, double seconds);

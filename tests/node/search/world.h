@@ -71,7 +71,7 @@ struct node {
 	uint64_t scrubs_to_repair;      /* if `damaged`: the process has found all damage after this many passes */
 	bool rejoins;                   /* it has the marker of a rejoining node */
 	struct { uint32_t calls; uint64_t off_ns; bool cuts_power; } repair_trip;       /* a crash in its next repair */
-	const char *deleted;            /* the path that was deleted or replaced under the process, or NULL */
+	const char *deleted;            /* the path that was deleted or replaced under the process, or nullptr */
 	uint64_t deleted_ns;
 	bool deleted_no_records;        /* that path is a segment that the log had not reached */
 	uint64_t budget_kb;             /* if not 0: its memory, whatever the plan sets */
@@ -132,15 +132,15 @@ struct outcome {
 	char plan[PLAN_BYTES_MAX];
 };
 
-/* Runs the plan, or draws one from the seed if `plan` is NULL, in the current directory. Ends the process. */
-__attribute__((noreturn)) void run(const char *plan, uint64_t seed, struct outcome *);
+/* Runs the plan, or draws one from the seed if `plan` is nullptr, in the current directory. Ends the process. */
+[[noreturn]] void run(const char *plan, uint64_t seed, struct outcome *);
 /* Notes a broken promise. Findings of one kind have the same text `kind`. */
-__attribute__((format(printf, 2, 3))) void found(const char *kind, const char *detail, ...);
+[[gnu::format(printf, 2, 3)]] void found(const char *kind, const char *detail, ...);
 /* Ends a run that cannot go on after a finding. */
-__attribute__((noreturn)) void run_end(void);
-__attribute__((format(printf, 1, 2))) void tell(const char *format, ...);
+[[noreturn]] void run_end(void);
+[[gnu::format(printf, 1, 2)]] void tell(const char *format, ...);
 /* Returns a text that stays valid. */
-__attribute__((format(printf, 1, 2))) char *text_of(const char *format, ...);
+[[gnu::format(printf, 1, 2)]] char *text_of(const char *format, ...);
 /* A line of this type between these nodes may draw a fault, and so may an event at a node. */
 void run_aim(nodeset nodes, uint64_t type, bool rare);
 void run_event(const struct node *, const char *name);
@@ -185,7 +185,7 @@ void bandwidth_reset(void);
 
 /* --- fragments.c --- */
 bool is_fragment(const char *line);
-/* Takes each fragment that a node sends. Returns the start of its message once that is known, and otherwise NULL. */
+/* Takes each fragment that a node sends. Returns the start of its message once that is known, and otherwise nullptr. */
 const char *fragments_head(const struct node *from, const struct node *to, const char *line);
 void fragments_note_queued(const char *hash);
 void fragments_judge_joined(const struct node *, const char *hash);
@@ -263,7 +263,7 @@ bool directory_has(const struct node *, const char *words);
 /* The index of its newest snapshot, or 0. */
 uint64_t directory_snapshot(const struct node *);
 const char *directory_snapshot_path(const struct node *, uint64_t index);
-/* The path of a segment, counted from the newest one, or NULL. */
+/* The path of a segment, counted from the newest one, or nullptr. */
 const char *directory_segment(const struct node *, uint64_t file);
 bool directory_has_dropped(const struct node *, const char *segment);
 
@@ -336,7 +336,7 @@ unsigned rollback_count(void);
 void rollback_note_state(struct node *, uint64_t at, uint64_t state_hash);
 bool rollback_excuses_exit(struct node *, const char *errors);
 /* Takes the place of `ending`. */
-__attribute__((noreturn)) void rollback_end(void);
+[[noreturn]] void rollback_end(void);
 
 /* --- last_copy.c: these do nothing without set.last_copies --- */
 enum { ROLLBACK_PROBES_MAX = 1 << 16 };

@@ -13,7 +13,7 @@ static void add_numbers(uint64_t *digest, const uint64_t *number, size_t count)
 
 static void add_text(uint64_t *digest, const char *text)
 {
-	ADD(digest, text != NULL);
+	ADD(digest, text != nullptr);
 	for (; text && *text; text++)
 		ADD(digest, (unsigned char)*text);
 }

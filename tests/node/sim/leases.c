@@ -8,7 +8,7 @@ enum { LOOK_MS = 50 };
 
 static void look_later(int n)
 {
-	world_at(world.now_ns + LOOK_MS * MS, LEASES_ARE_DUE, n, world.node[n].life, NULL);
+	world_at(world.now_ns + LOOK_MS * MS, LEASES_ARE_DUE, n, world.node[n].life, nullptr);
 }
 
 void leases_start(int n)
@@ -40,7 +40,7 @@ void leases_applied(int n)
 void leases_event(int n)
 {
 	struct node *node = &world.node[n];
-	struct buf command = { 0 };
+	struct buf command = {};
 	uint64_t next_ns;
 
 	look_later(n);

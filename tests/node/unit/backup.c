@@ -24,7 +24,7 @@ static void add(struct buf *file, const char *json)
 
 static struct buf example(void)
 {
-	struct buf file = { 0 };
+	struct buf file = {};
 
 	add(&file, "{\"backup\":1,\"protocol\":\"raft\",\"state\":\"keys\",\"number\":72,\"index\":90}");
 	add(&file, "{\"key\":\"x\",\"value\":1,\"index\":2}");
@@ -119,7 +119,7 @@ static void another_version_is_told_from_garbage(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++) {
 		struct backup_reader *b = backup_new();
-		struct buf file = { 0 };
+		struct buf file = {};
 		struct wire_text json;
 
 		add(&file, known[i].head);
@@ -134,7 +134,7 @@ static void another_version_is_told_from_garbage(void **state)
 static void a_chunk_neither_starts_nor_ends_inside_a_character(void **state)
 {
 	static const char euros[] = "\xe2\x82\xac\xe2\x82\xac";
-	struct buf message = { 0 };
+	struct buf message = {};
 
 	(void)state;
 	assert_int_equal(snapshot_put_chunk(&message, euros + 1, 5, 5), -1);
@@ -154,5 +154,5 @@ int main(void)
 		cmocka_unit_test(a_chunk_neither_starts_nor_ends_inside_a_character),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -89,7 +89,7 @@ static inline unsigned check_forward_items(struct wire_text list)
 
 static inline void check_printed_number(uint64_t number)
 {
-	struct buf fast = { 0 }, general = { 0 };
+	struct buf fast = {}, general = {};
 
 	buf_u64(&fast, number);
 	buf_printf(&general, "%ju", (uintmax_t)number);
@@ -124,7 +124,7 @@ static inline void check_wide_readers(struct wire_text text)
 /* The names may be any bytes. */
 static inline void check_reply(struct wire_text src, struct wire_text dest)
 {
-	struct buf fast = { 0 }, general = { 0 };
+	struct buf fast = {}, general = {};
 
 	wire_reply(&fast, src, dest, wire_text_of("\"type\":\"write_ok\""), wire_text_of("17"));
 	wire_begin(&general, src.p, src.len, dest.p, dest.len);
@@ -210,7 +210,7 @@ static inline void twins_apply(struct twins *t)
 /* Replaces a store by one that has loaded its snapshot.  Returns the snapshot. */
 static inline struct buf reload(struct kv **kv)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	kv_snapshot_begin(*kv);
 	while (kv_snapshot_next(*kv, 1 << 16, &lines))

@@ -174,7 +174,7 @@ static void a_message_that_replaces_the_newest_starts_unacknowledged(void **stat
 
 static void a_round_confirms_only_the_batches_that_arrived_before_it(void **state)
 {
-	struct read_batches b = { 0 };
+	struct read_batches b = {};
 
 	(void)state;
 	assert_false(read_batches_can_seal(&b));
@@ -196,7 +196,7 @@ static void a_round_confirms_only_the_batches_that_arrived_before_it(void **stat
 
 static void an_abort_settles_the_sealed_batches_and_the_later_ones_once(void **state)
 {
-	struct read_batches b = { 0 };
+	struct read_batches b = {};
 
 	(void)state;
 	read_batches_add(&b);
@@ -210,8 +210,8 @@ static void an_abort_settles_the_sealed_batches_and_the_later_ones_once(void **s
 
 static void an_acknowledgment_counts_from_the_start_of_its_round(void **state)
 {
-	struct read_batches b = { 0 };
-	struct read_confirmation peer = { 0 };
+	struct read_batches b = {};
+	struct read_confirmation peer = {};
 
 	(void)state;
 	for (uint64_t round = 1; round <= 2; round++)
@@ -235,7 +235,7 @@ static void an_acknowledgment_counts_from_the_start_of_its_round(void **state)
 
 static void a_transfer_has_its_target_and_deadline_until_it_is_cancelled(void **state)
 {
-	struct leader_transfer t = { 0 };
+	struct leader_transfer t = {};
 
 	(void)state;
 	assert_false(transfer_has_target(&t, ""));
@@ -252,7 +252,7 @@ static void a_transfer_has_its_target_and_deadline_until_it_is_cancelled(void **
 
 static void a_notification_voids_the_lease_until_the_leadership_ends(void **state)
 {
-	struct leader_transfer t = { 0 };
+	struct leader_transfer t = {};
 
 	(void)state;
 	transfer_start(&t, "n2", NOW);
@@ -269,7 +269,7 @@ static void a_notification_voids_the_lease_until_the_leadership_ends(void **stat
 
 static void a_learner_is_caught_up_after_a_short_round(void **state)
 {
-	struct catch_up c = { 0 };
+	struct catch_up c = {};
 
 	(void)state;
 	catch_up_start(&c, 500, NOW);
@@ -290,7 +290,7 @@ static void a_learner_is_caught_up_while_its_lag_is_steady(void **state)
 		uint64_t duration_ns;
 		bool is_caught_up;
 	} rounds[] = { { 900, false }, { 799, false }, { 899, true }, { 799, true }, { 900, false } };
-	struct catch_up c = { 0 };
+	struct catch_up c = {};
 	uint64_t now_ns = NOW;
 
 	(void)state;
@@ -322,5 +322,5 @@ int main(void)
 		cmocka_unit_test(a_learner_is_caught_up_while_its_lag_is_steady),
 	};
 
-	return cmocka_run_group_tests_name("consensus_kit", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("consensus_kit", tests, nullptr, nullptr);
 }

@@ -48,7 +48,7 @@ static json_int_t differ_at(struct rig *r, const char *program, const char *entr
 
 static void some_differ(struct rig *r, bool lockstep)
 {
-	struct buf entry = { 0 };
+	struct buf entry = {};
 
 	put_entry(&entry);
 	assert_int_equal(differ_at(r, "cat", entry.at, lockstep), 0);
@@ -91,5 +91,5 @@ int main(void)
 		cmocka_unit_test(an_entry_whose_checks_are_none_says_nothing),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

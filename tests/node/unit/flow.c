@@ -20,7 +20,7 @@ static void for_each_link(void (*scenario)(struct link))
 
 	for (int i = 0; i < 9; i++) {
 		scenario((struct link){ .mbit = mbit[i / 3], .round_trip_ns = round_trip_ms[i % 3] * MS });
-		rig_teardown(NULL);
+		rig_teardown(nullptr);
 	}
 }
 
@@ -109,7 +109,7 @@ static void the_window_follows_a_longer_route(void **state)
 		rig.link.round_trip_ns = round_trip_ms * MS;
 		saturate(4 * SECOND);
 		assert_in_range(saturate(2 * SECOND), 90, 101);
-		rig_teardown(NULL);
+		rig_teardown(nullptr);
 	}
 }
 
@@ -140,7 +140,7 @@ static void a_transfer_regains_its_speed_after_the_receiver_was_paused(void **st
 			pause_receiver(pause_ms * MS);
 			run_for(200 * MS);
 			assert_in_range(run_until_delivered(offer(0, 500000)) / MS, 0, 500);
-			rig_teardown(NULL);
+			rig_teardown(nullptr);
 		}
 	}
 }
@@ -177,7 +177,7 @@ static void share_link(struct link link)
 	current = &rigs[1];
 	assert_in_range(rig.wait_ns / MS, 0, link.mbit > 2 ? 120 + link.round_trip_ns / MS / 2 : 450);
 	assert_in_range(100 * rig.data_bytes / (rig.data_bytes + rigs->data_bytes), 30, 70);
-	rig_teardown(NULL);
+	rig_teardown(nullptr);
 	current = rigs;
 }
 
@@ -583,7 +583,7 @@ static void each_of_many_subjects_is_found_until_its_message_is_dropped(void **s
 static void the_chains_of_labels_stay_short(void **state)
 {
 	static struct flow_labelled item[30000];
-	struct flow_labels labels = { 0 };
+	struct flow_labels labels = {};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(item) / sizeof(*item); i++) {
@@ -655,7 +655,7 @@ static void random_faults_damage_no_message_and_leave_the_link_usable(void **sta
 		flow_receiver_expire(rig.receiver, rig.now_ns);
 		assert_int_equal(rig.there.untrusted.bytes, 0);
 		run_until_delivered(offer(0, 1500));
-		rig_teardown(NULL);
+		rig_teardown(nullptr);
 	}
 }
 
@@ -698,5 +698,5 @@ int main(void)
 		FLOW_TEST(random_faults_damage_no_message_and_leave_the_link_usable),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

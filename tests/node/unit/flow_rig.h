@@ -145,7 +145,7 @@ static inline void put_copy(int kind, const struct flow_fragment *f, const struc
 	*p = (struct packet){ .due_ns = due_ns + rig.link.round_trip_ns / 2 + draw(rig.link.jitter_ns), .kind = kind };
 	if (f) {
 		p->fragment = *f;
-		p->fragment.data = len ? memcpy(p->data, f->data, len) : NULL;
+		p->fragment.data = len ? memcpy(p->data, f->data, len) : nullptr;
 	}
 	if (ack)
 		p->ack = memcpy(malloc(sizeof(*ack)), ack, sizeof(*ack));
@@ -168,7 +168,7 @@ static inline void put(int kind, const struct flow_fragment *f, const struct flo
 
 static inline void deliver(const char *text, size_t len)
 {
-	unsigned number = (unsigned)strtoul(text, NULL, 10), lane;
+	unsigned number = (unsigned)strtoul(text, nullptr, 10), lane;
 
 	assert_in_range(number, 1, rig.messages);
 	assert_int_equal(len, rig.message[number].len);
@@ -198,7 +198,7 @@ static inline void receive_fragment(const struct flow_fragment *f)
 	}
 	assert_true(rig.there.untrusted.bytes <= rig.there.partial_bytes);
 	if (flow_receiver_ack(rig.receiver, &ack))
-		put(ACK, NULL, &ack);
+		put(ACK, nullptr, &ack);
 }
 
 static inline void arrive(const struct packet *p)
@@ -208,7 +208,7 @@ static inline void arrive(const struct packet *p)
 	else if (p->kind == REPLY)
 		flow_sender_set_support(rig.sender, rig.peer == PEER_CURRENT, rig.now_ns);
 	else if (p->kind == QUERY && rig.peer != PEER_DOWN)
-		put(REPLY, NULL, NULL);
+		put(REPLY, nullptr, nullptr);
 	else if (p->kind == WHOLE && rig.peer != PEER_DOWN)
 		deliver(p->data, p->fragment.len);
 	else if (p->kind == FRAGMENT && rig.peer == PEER_CURRENT)
@@ -222,14 +222,14 @@ static inline void run_sender(void)
 	while (flow_sender_next(rig.sender, rig.now_ns, &out)) {
 		if (out.kind == FLOW_QUERY) {
 			rig.queries++;
-			put(QUERY, NULL, NULL);
+			put(QUERY, nullptr, nullptr);
 		} else if (out.kind == FLOW_WHOLE) {
 			rig.wholes++;
-			put(WHOLE, &out.fragment, NULL);
+			put(WHOLE, &out.fragment, nullptr);
 		} else {
 			++*(out.fragment.len ? &rig.fragments : &rig.probes);
 			rig.data_bytes += out.fragment.len;
-			put(FRAGMENT, &out.fragment, NULL);
+			put(FRAGMENT, &out.fragment, nullptr);
 		}
 	}
 	assert_true(flow_sender_deadline(rig.sender) > rig.now_ns);
@@ -260,7 +260,7 @@ static inline unsigned offer_gated(unsigned lane, size_t len, uint64_t gate)
 	rig.message[number].lane = lane;
 	if (flow_sender_offer(rig.sender, &m, rig.now_ns)) {
 		rig.wholes++;
-		put(WHOLE, &(struct flow_fragment){ .data = m.text, .len = m.len }, NULL);
+		put(WHOLE, &(struct flow_fragment){ .data = m.text, .len = m.len }, nullptr);
 	}
 	run_sender();
 	return number;

@@ -42,7 +42,7 @@ static void a_batch_has_the_replies_and_the_state_of_single_entries(void **state
 
 	(void)state;
 	for (uint64_t seed = 1; seed <= 20; seed++) {
-		unsigned last_seq[SESSIONS] = { 0 };
+		unsigned last_seq[SESSIONS] = {};
 		struct draw d = { seed };
 
 		twins_init(&twins);
@@ -223,5 +223,5 @@ int main(void)
 		cmocka_unit_test(a_reply_escapes_any_byte_at_any_place_of_a_name),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -137,7 +137,7 @@ static void a_list_that_is_appended_to_is_told_as_it_was_each_time(void **state)
 
 static void write_long(struct machine *m, const char *key, size_t len)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	buf_printf(&b, "{\"type\":\"write\",\"key\":\"%s\",\"value\":\"", key);
 	memset(buf_room(&b, len), 'v', len);
@@ -199,7 +199,7 @@ static void a_command_that_changes_more_than_there_is_room_for_is_a_gap(void **s
 	enum { KEYS = 8, LONG = 10 << 20 };
 	uint64_t index = 1, place;
 	struct kv_change change;
-	struct buf b = { 0 };
+	struct buf b = {};
 	struct machine m;
 	char key[8];
 
@@ -252,5 +252,5 @@ int main(void)
 		cmocka_unit_test(after_a_snapshot_they_begin_anew),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

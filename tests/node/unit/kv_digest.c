@@ -102,5 +102,5 @@ int main(void)
 		cmocka_unit_test(the_order_of_waiters_counts),
 	};
 
-	return cmocka_run_group_tests_name("kv_digest", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("kv_digest", tests, nullptr, nullptr);
 }

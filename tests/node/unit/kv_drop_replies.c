@@ -41,7 +41,7 @@ static void take_keys(struct machine *m, int first, int count, int bytes)
 
 static void drop_as_leader(struct machine *m)
 {
-	struct buf command = { 0 };
+	struct buf command = {};
 
 	kv_drop_replies_prepare(m->kv, &command);
 	buf_putc(&command, '\0');
@@ -52,7 +52,7 @@ static void drop_as_leader(struct machine *m)
 /* Loads the rest of the snapshot that `from` has begun. */
 static void finish_snapshot(struct machine *from, struct machine *to, uint64_t index)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	while (kv_snapshot_next(from->kv, 100, &lines))
 		;
@@ -228,7 +228,7 @@ static void only_sessions_whose_requests_all_had_stamps_are_evicted(void **state
 
 static size_t snapshot_bytes(struct machine *m)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 	size_t len;
 
 	kv_snapshot_begin(m->kv);
@@ -290,5 +290,5 @@ int main(void)
 		cmocka_unit_test(reads_in_sessions_are_admitted_like_deletes),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

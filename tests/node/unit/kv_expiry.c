@@ -16,7 +16,7 @@ static const char *replace(char *text, char from, char to)
 }
 
 /* The result is valid until the next call. */
-__attribute__((format(printf, 1, 2)))
+[[gnu::format(printf, 1, 2)]]
 static const char *json(const char *format, ...)
 {
 	static char text[TEXT_BYTES];
@@ -28,7 +28,7 @@ static const char *json(const char *format, ...)
 	return replace(text, '\'', '"');
 }
 
-#define TXN(...) json("{'type':'txn','txn':[%s]}", form((char[TEXT_BYTES]){ 0 }, TEXT_BYTES, __VA_ARGS__))
+#define TXN(...) json("{'type':'txn','txn':[%s]}", form((char[TEXT_BYTES]){}, TEXT_BYTES, __VA_ARGS__))
 
 static void assert_reply(const char *reply, const char *part)
 {
@@ -50,10 +50,10 @@ static void foreign_tick(struct machine *m, unsigned after, unsigned elapsed_us,
 	apply(m, json("{'type':'tick','after':%u,'elapsed':%u,'upto':%u}", after, elapsed_us, upto));
 }
 
-/* Proposes a tick at this time, and applies it, also to the replica unless that is NULL. */
+/* Proposes a tick at this time, and applies it, also to the replica unless that is nullptr. */
 static void tick_both(struct machine *m, struct machine *replica, uint64_t now_ns)
 {
-	struct buf command = { 0 };
+	struct buf command = {};
 
 	kv_set_time(m->kv, now_ns);
 	kv_tick_prepare(m->kv, &command);
@@ -66,7 +66,7 @@ static void tick_both(struct machine *m, struct machine *replica, uint64_t now_n
 
 static void tick(struct machine *m, uint64_t now_ms)
 {
-	tick_both(m, NULL, now_ms * MS_NS);
+	tick_both(m, nullptr, now_ms * MS_NS);
 }
 
 /* --- The clock --- */
@@ -113,7 +113,7 @@ static void commits_and_rounding_do_not_slow_the_clock(void **state)
 	start(&m);
 	apply(&m, TXN("['w','k',1],['ttl','k',200000]"));
 	for (uint64_t i = 0; i < ticks; i++) {
-		tick_both(&m, NULL, i * gap_ns);
+		tick_both(&m, nullptr, i * gap_ns);
 		kv_set_time(m.kv, i * gap_ns + 5 * MS_NS);
 	}
 	assert_int_equal(kv_tick_useful_ns(m.kv) / MS_NS, 200000);
@@ -237,7 +237,7 @@ static void ttl_and_brief_in_an_older_log_stay_without_effect(void **state)
 
 /* --- Snapshots --- */
 
-/* Applies one random entry, also to the replica unless that is NULL. */
+/* Applies one random entry, also to the replica unless that is nullptr. */
 static void random_entry(struct machine *m, struct machine *replica, uint64_t *random)
 {
 	unsigned key = xorshift_below(random, 40), number = 1 + xorshift_below(random, 200);
@@ -270,12 +270,12 @@ static void random_entry(struct machine *m, struct machine *replica, uint64_t *r
 static void copy_by_snapshot(struct machine *copy, struct machine *m, unsigned entries, uint64_t *random)
 {
 	uint64_t fingerprint = kv_fingerprint(m->kv), index = m->index;
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	kv_snapshot_begin(m->kv);
 	while (kv_snapshot_next(m->kv, 100, &lines))
 		for (unsigned i = 0; i < entries; i++)
-			random_entry(m, NULL, random);
+			random_entry(m, nullptr, random);
 	machine_init(copy);
 	assert_true(load_lines(copy->kv, &lines));
 	kv_loaded(copy->kv, copy->index = index);
@@ -338,5 +338,5 @@ int main(void)
 		cmocka_unit_test(an_invalid_line_of_a_snapshot_changes_nothing),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -28,7 +28,7 @@ static void fill(struct machine *m)
 /* The rest of the snapshot that has begun, loaded as the state at this log index. */
 static void load_from(struct machine *copy, struct machine *m, uint64_t index)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	machine_init(copy);
 	while (kv_snapshot_next(m->kv, 1, &lines))
@@ -45,7 +45,7 @@ static void jump_refuses_every_index_of_the_former_cluster(void **state)
 	(void)state;
 	fill(&m);
 	apply(&m, JUMP_ENTRY);
-	assert_int_equal(kv_offset(m.kv) + m.index, strtoull(JUMP, NULL, 10));
+	assert_int_equal(kv_offset(m.kv) + m.index, strtoull(JUMP, nullptr, 10));
 	assert_false(fenced_write_passes(&m, "x", "1"));
 	assert_false(fenced_write_passes(&m, "x", "60"));
 	assert_false(fenced_write_passes(&m, "job", "2"));
@@ -112,5 +112,5 @@ int main(void)
 		cmocka_unit_test(snapshots_around_a_jump_load_to_equal_states),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -340,7 +340,7 @@ static void assert_left(struct machine *m, uint64_t ms)
 static void reload(struct machine *m)
 {
 	struct kv *copy = kv_new(2);
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	kv_snapshot_begin(m->kv);
 	while (kv_snapshot_next(m->kv, 4096, &lines))
@@ -372,7 +372,7 @@ static void idle_time_adds_up_across_leaders_and_snapshots_and_never_counts_twic
 static void the_keep_of_an_idle_lease_succeeds_only_after_its_entry(void **state)
 {
 	static const char former[] = WITH_ID("keep", "1", ""), both[] = KEEP_MANY("[1,2]");
-	struct buf command = { 0 };
+	struct buf command = {};
 	struct machine m;
 	uint64_t next;
 
@@ -454,5 +454,5 @@ int main(void)
 		cmocka_unit_test(the_state_knows_which_commands_it_has_seen),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -81,7 +81,7 @@ static void one_round_ends_any_congestion_by_gaps(void **state)
 
 static void the_copies_for_a_snapshot_congest_the_store_and_then_overflow(void **state)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 	struct machine m;
 
 	(void)state;
@@ -120,7 +120,7 @@ static void release_lease(struct machine *m, unsigned lease)
 
 static void a_snapshot_does_not_copy_the_names_of_locks_and_its_estimate_includes_them(void **state)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 	struct machine m;
 
 	(void)state;
@@ -141,7 +141,7 @@ static void a_snapshot_has_the_locks_that_end_meanwhile_and_counts_their_names(v
 {
 	(void)state;
 	for (unsigned slices = 0; slices < LEASES; slices += LOCKS / 2) {
-		struct buf expected = { 0 }, lines = { 0 };
+		struct buf expected = {}, lines = {};
 		struct machine m;
 
 		start_with_locks(&m);
@@ -222,5 +222,5 @@ int main(void)
 		cmocka_unit_test(only_a_new_timer_has_a_demand),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

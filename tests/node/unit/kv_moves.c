@@ -42,7 +42,7 @@ struct world {
 
 static void copy(struct machine *to, const char *operations)
 {
-	struct buf body = { 0 };
+	struct buf body = {};
 
 	buf_printf(&body, "{\"type\":\"txn\",\"txn\":%s}", operations);
 	buf_putc(&body, '\0');
@@ -63,7 +63,7 @@ static void copy_sessions(struct machine *from, struct machine *to)
 static void copy_key(struct machine *from, struct machine *to, unsigned slot)
 {
 	char body[BODY_BYTES];
-	struct buf operation = { 0 };
+	struct buf operation = {};
 	const char *answer = ask(from, form(body, sizeof(body), "{\"type\":\"read\",\"key\":\"k%u\"}", slot));
 
 	if (strstr(answer, "read_ok")) {
@@ -210,7 +210,7 @@ static void check(struct world *w)
 static void restart(struct machine *m)
 {
 	struct kv *loaded = kv_new(m->index);
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	kv_snapshot_begin(m->kv);
 	while (kv_snapshot_next(m->kv, 1000, &lines))
@@ -254,5 +254,5 @@ int main(void)
 		cmocka_unit_test(a_change_happens_once_while_keys_move),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -27,7 +27,7 @@ static void put_random_op(struct buf *out, uint64_t *random)
 		{ "\"w\"", "\"x\"" }, { "\"w\"", "[{}]" }, { "\"get\"" }, { "\"unchanged\"", "3" }, { "\"ttl\"", "100" }, { "\"missing\"" },
 		{ "\"d\"" }, { "\"r\"", "null" }, { "\"add\"", "-1" }, { "\"append\"", "1" }, { "\"\\u0077\"", "1" },
 	};
-	static const char *const values[] = { NULL, "null", "0", "-1", "1e3", "\"keep\"", "\"\\n\"", "1,2", "9007199254740993" };
+	static const char *const values[] = { nullptr, "null", "0", "-1", "1e3", "\"keep\"", "\"\\n\"", "1,2", "9007199254740993" };
 	const char *const *kind = CHOOSE(random, kinds), *value = kind[1];
 
 	if (!xorshift_below(random, 8))
@@ -78,7 +78,7 @@ static void put_random_keys(struct buf *out, uint64_t *random)
 
 static void seeded_requests_give_the_results_of_the_general_paths(void **state)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 	size_t single_passes = 0;
 	uint64_t random = 83;
 	struct machine m;
@@ -138,7 +138,7 @@ static void mget_distinguishes_null_from_missing_and_refuses_malformed_requests(
 /* Reads one key `count` times.  The key is a string of that many zeros. */
 static const char *mget_repeated(struct machine *m, int zeros, int count)
 {
-	struct buf body = { 0 };
+	struct buf body = {};
 
 	buf_puts(&body, "{\"type\":\"mget\",\"keys\":[");
 	for (int i = 0; i < count; i++)
@@ -151,7 +151,7 @@ static const char *mget_repeated(struct machine *m, int zeros, int count)
 
 static void mget_enforces_its_limits(void **state)
 {
-	struct buf write = { 0 };
+	struct buf write = {};
 	struct machine m;
 
 	(void)state;
@@ -176,5 +176,5 @@ int main(void)
 		cmocka_unit_test(mget_enforces_its_limits),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -65,7 +65,7 @@ static inline bool compare_parsers(struct wire_text body)
 {
 	struct request fast, spaced;
 	const char *fault = request_read(&fast, body.p, body.len), *spaced_fault;
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	put_spaced(&text, body);
 	spaced_fault = request_read(&spaced, text.at, text.len);
@@ -81,7 +81,7 @@ static inline bool compare_parsers(struct wire_text body)
 /* Appends the key's result as `mget` has it.  Returns false if a `read` refuses the key. */
 static inline bool put_single_read(struct buf *out, const struct kv *kv, struct wire_text key)
 {
-	struct buf body = { 0 }, answer = { 0 };
+	struct buf body = {}, answer = {};
 	struct wire_walk w;
 	bool is_valid = true;
 
@@ -102,7 +102,7 @@ static inline bool put_single_read(struct buf *out, const struct kv *kv, struct 
 /* Within its limits, an `mget` of this array must return what single reads return. */
 static inline void compare_mget(const struct kv *kv, struct wire_text keys)
 {
-	struct buf body = { 0 }, answer = { 0 }, expected = { 0 };
+	struct buf body = {}, answer = {}, expected = {};
 	struct wire_value key;
 	struct wire_walk walk;
 	bool is_valid = wire_walk_init(&walk, keys);

@@ -43,7 +43,7 @@ static bool is_resident(unsigned char *address)
 
 static void a_size_is_rounded_up_by_at_most_a_sixteenth_or_15_bytes(void **state)
 {
-	struct pool pool = { 0 };
+	struct pool pool = {};
 
 	(void)state;
 	for (size_t bytes = 1; bytes <= POOL_OBJECT_BYTES_MAX + 1; bytes++) {
@@ -63,8 +63,8 @@ static void a_size_is_rounded_up_by_at_most_a_sixteenth_or_15_bytes(void **state
 static void objects_of_random_sizes_do_not_overlap(void **state)
 {
 	enum { SLOTS = 2000, OPERATIONS = 50000 };
-	size_t bytes[SLOTS] = { 0 };
-	struct pool pool = { 0 };
+	size_t bytes[SLOTS] = {};
+	struct pool pool = {};
 	uint64_t random = 1;
 
 	(void)state;
@@ -86,7 +86,7 @@ static void objects_of_random_sizes_do_not_overlap(void **state)
 
 static void empty_slabs_are_reused_and_then_returned_in_steps(void **state)
 {
-	struct pool pool = { 0 };
+	struct pool pool = {};
 	size_t full_bytes = 0;
 
 	(void)state;
@@ -113,7 +113,7 @@ static void empty_slabs_are_reused_and_then_returned_in_steps(void **state)
 
 static void an_evacuation_empties_sparse_slabs_and_tolerates_a_missed_object(void **state)
 {
-	struct pool pool = { 0 };
+	struct pool pool = {};
 
 	(void)state;
 	fill(&pool);
@@ -162,7 +162,7 @@ static void an_evacuation_hardly_grows_the_pool_and_leaves_only_the_lasting_gaps
 	(void)state;
 	for (uint64_t seed = 1; seed <= 30; seed++) {
 		uint64_t random = seed * UINT64_C(0x9e3779b97f4a7c15);
-		struct pool pool = { 0 };
+		struct pool pool = {};
 		size_t allowed;
 
 		fragment(&pool, bytes, &random);
@@ -190,7 +190,7 @@ static void an_evacuation_hardly_grows_the_pool_and_leaves_only_the_lasting_gaps
 #if SANITIZED
 static void address_sanitizer_knows_that_an_object_is_freed(void **state)
 {
-	struct pool pool = { 0 };
+	struct pool pool = {};
 	void *object = pool_alloc(&pool, OBJECT_BYTES);
 
 	(void)state;
@@ -214,5 +214,5 @@ int main(void)
 #endif
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -35,7 +35,7 @@ static bool is_ok(const char *reply)
 static struct machine replica_of(struct machine *m)
 {
 	struct machine replica = { .kv = kv_new(m->index), .index = m->index };
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	for (kv_snapshot_begin(m->kv); kv_snapshot_next(m->kv, 1 << 20, &lines); lines.len = 0)
 		assert_true(load_lines(replica.kv, &lines));
@@ -50,7 +50,7 @@ static struct machine replica_of(struct machine *m)
 static void the_private_names_of_a_client_have_one_id(void **state)
 {
 	static const char *const unnamed[] = { "", "x", "a/b", "@", "@shop", "@0123456789abcdef0123456g~x" };
-	struct buf out = { 0 };
+	struct buf out = {};
 	struct scope scope;
 	char name[64];
 
@@ -101,7 +101,7 @@ static void the_largest_share_is_the_first_by_amount_and_then_by_client(void **s
 	uint64_t seed = 1;
 
 	(void)state;
-	shares_init(&shares, (const uint8_t[16]){ 0 });
+	shares_init(&shares, (const uint8_t[16]){});
 	for (int step = 0; step < 20000; step++) {
 		uint64_t dice = splitmix_next(&seed);
 		enum share_measure measure = (dice >> 8) % SHARE_MEASURES;
@@ -291,7 +291,7 @@ static void the_entries_of_a_busy_client_do_not_expire_a_session(void **state)
 
 static void a_full_disk_costs_the_largest_share_first(void **state)
 {
-	struct buf command = { 0 };
+	struct buf command = {};
 	struct machine m;
 
 	(void)state;
@@ -379,7 +379,7 @@ static void a_modest_client_loses_nothing_to_several_floods_and_replicas_stay_eq
 
 	(void)state;
 	for (uint64_t seed = 2; seed <= 3; seed++) {
-		struct machine m, replica = { 0 };
+		struct machine m, replica = {};
 		uint64_t dice = seed;
 
 		start(&m, 5);
@@ -424,5 +424,5 @@ int main(void)
 		cmocka_unit_test(a_modest_client_loses_nothing_to_several_floods_and_replicas_stay_equal),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

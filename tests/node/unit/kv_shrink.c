@@ -14,7 +14,7 @@ struct twins {
 };
 
 /* Applies a command to both stores, and returns their common reply. */
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 static const char *apply_both(struct twins *t, const char *format, ...)
 {
 	char body[BODY_BYTES];
@@ -39,7 +39,7 @@ static void delete_key(struct twins *t, unsigned key)
 
 static void tick(struct twins *t, uint64_t elapsed_ms)
 {
-	struct buf command = { 0 };
+	struct buf command = {};
 
 	t->now_ns += elapsed_ms * 1000000;
 	kv_set_time(t->shrinking.kv, t->now_ns);
@@ -213,7 +213,7 @@ static void commands_can_run_between_the_steps(void **state)
 static void a_running_snapshot_is_unaffected(void **state)
 {
 	struct twins *t = *state;
-	struct buf lines[2] = { { 0 }, { 0 } };
+	struct buf lines[2] = {};
 	bool more = true;
 
 	write_all(t);
@@ -283,5 +283,5 @@ int main(void)
 		TWINS_TEST(a_compressed_history_reaches_back_equally_far),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -34,7 +34,7 @@ static const char *apply_buf(struct machine *m, struct buf *body)
 /* Sessions s0, s1, ... each read a value of this size `each` times. */
 static void read_large(struct machine *m, int bytes, int sessions, int each)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 	char body[100];
 
 	buf_printf(&b, "{\"type\":\"write\",\"key\":\"big\",\"value\":\"%0*d\"}", bytes, 0);
@@ -47,7 +47,7 @@ static void read_large(struct machine *m, int bytes, int sessions, int each)
 static void move_page(struct machine *from, struct machine *to, const char *request)
 {
 	const char *reply = ask(from, request), *items = strchr(reply, '[');
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	buf_printf(&b, "{\"type\":\"txn\",\"txn\":%.*s}", (int)(strrchr(reply, ']') + 1 - items), items);
 	assert_true(1 + wire_depth((struct wire_text){ b.at, b.len }) <= WIRE_DEPTH_MAX);
@@ -62,7 +62,7 @@ static void move_sessions(struct machine *from, struct machine *to)
 /* Loads the rest of the snapshot that has begun. */
 static void load_from(struct machine *copy, struct machine *m)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 
 	machine_init(copy);
 	copy->index = m->index;
@@ -198,7 +198,7 @@ static void large_reads_evict_no_session_while_a_snapshot_is_written(void **stat
 static void txn_that_imports_sessions_keeps_its_own_session(void **state)
 {
 	struct machine m;
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	(void)state;
 	start(&m, KV_COMMAND_VERSION);
@@ -215,7 +215,7 @@ static void txn_that_imports_sessions_keeps_its_own_session(void **state)
 static void deeply_nested_answer_does_not_block_a_move(void **state)
 {
 	struct machine from, to;
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	(void)state;
 	start(&from, VERSION_3);
@@ -234,7 +234,7 @@ static void deeply_nested_answer_does_not_block_a_move(void **state)
 static void txn_whose_reply_would_exceed_a_line_is_refused(void **state)
 {
 	struct machine m;
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	(void)state;
 	start(&m, VERSION_3);
@@ -259,5 +259,5 @@ int main(void)
 		cmocka_unit_test(txn_whose_reply_would_exceed_a_line_is_refused),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -32,7 +32,7 @@ static void a_txn_sees_its_own_writes_and_is_done_whole(void **state)
 
 static void a_txn_too_long_to_answer_or_to_store_changes_nothing(void **state)
 {
-	struct buf body = { 0 };
+	struct buf body = {};
 	struct machine m;
 	uint64_t fingerprint;
 
@@ -136,5 +136,5 @@ int main(void)
 		cmocka_unit_test(a_condition_that_fails_says_what_is_there_and_nothing_happens),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

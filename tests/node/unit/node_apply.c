@@ -19,13 +19,13 @@ static void apply_writes(uint64_t upto)
 
 static void expect_stored(int value)
 {
-	struct buf reply = { 0 };
+	struct buf reply = {};
 	json_t *body;
 
 	buf_putc(&reply, '{');
 	apply_read(node.apply, json_text("{'type':'read','key':'x'}"), &reply);
 	buf_putc(&reply, '}');
-	body = json_loadb(reply.at, reply.len, 0, NULL);
+	body = json_loadb(reply.at, reply.len, 0, nullptr);
 	buf_release(&reply);
 	assert_matches(body, json_text("{'type':'read_ok','value':%d}", value));
 	json_decref(body);
@@ -254,7 +254,7 @@ static void a_periodic_snapshot_drops_the_log_up_to_the_previous_one(void **stat
 
 static void send_chunk(uint64_t index)
 {
-	struct buf message = { 0 };
+	struct buf message = {};
 
 	apply_put_chunk(node.apply, &message, index, 0);
 	buf_release(&message);
@@ -454,5 +454,5 @@ int main(void)
 		NODE_TEST(an_incomplete_snapshot_is_reported_to_the_protocol_and_not_loaded),
 	};
 
-	return cmocka_run_group_tests_name("node_apply", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_apply", tests, nullptr, nullptr);
 }

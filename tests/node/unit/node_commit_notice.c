@@ -20,7 +20,7 @@ static bool send_notice(int commit)
 	buf_printf(outbox_begin(node.outbox, "n2", false), "\"type\":\"notice\",\"commit\":%d", commit);
 	outbox_end_commit_notice(node.outbox);
 	turn();
-	return next_sent("n2") != NULL;
+	return next_sent("n2") != nullptr;
 }
 
 /* Writes in a loop, and returns how many notices left before one was delayed. */
@@ -129,5 +129,5 @@ int main(void)
 		NODE_TEST(the_end_of_the_input_releases_the_notice),
 	};
 
-	return cmocka_run_group_tests_name("node_commit_notice", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_commit_notice", tests, nullptr, nullptr);
 }

@@ -13,7 +13,7 @@ static void start_with(struct setup setup)
 
 static void start(void)
 {
-	start_with((struct setup){ 0 });
+	start_with((struct setup){});
 }
 
 static void restart(void)
@@ -426,7 +426,7 @@ static void a_leader_transfers_early_if_only_its_disk_holds_writes_back(void **s
 static int collect_record(void *records, const char *json, size_t len, struct store_pos pos, const char **why)
 {
 	(void)pos, (void)why;
-	return json_object_update_new(records, json_loadb(json, len, 0, NULL));
+	return json_object_update_new(records, json_loadb(json, len, 0, nullptr));
 }
 
 static void a_new_segment_repeats_the_records_of_the_older_ones(void **state)
@@ -505,5 +505,5 @@ int main(void)
 		NODE_TEST(an_idle_node_stores_its_commit_index_for_the_next_start),
 	};
 
-	return cmocka_run_group_tests_name("node_consensus", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_consensus", tests, nullptr, nullptr);
 }

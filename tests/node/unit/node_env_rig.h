@@ -29,7 +29,7 @@
 
 enum { JOBS_MAX = 8 };
 
-/* The rig takes the place of the runtime's top level.  A module above the one under test is NULL. */
+/* The rig takes the place of the runtime's top level.  A module above the one under test is nullptr. */
 static struct node node;
 static struct node_options options;
 
@@ -110,7 +110,7 @@ int fstatvfs(int fd, struct statvfs *fs)
 
 /* --- Texts: they stay valid until the test ends --- */
 
-__attribute__((format(printf, 1, 2)))
+[[gnu::format(printf, 1, 2)]]
 static inline struct wire_text json_text(const char *format, ...)
 {
 	va_list ap;
@@ -173,7 +173,7 @@ static inline bool matches(json_t *value, json_t *pattern)
 
 static inline void assert_matches(json_t *value, struct wire_text pattern_text)
 {
-	json_t *pattern = json_loads(pattern_text.p, 0, NULL);
+	json_t *pattern = json_loads(pattern_text.p, 0, nullptr);
 	char actual[1024] = "nothing";
 	bool same;
 
@@ -192,12 +192,12 @@ static inline void collect_output(void)
 
 	for (size_t at = 0, len; at < ready.len; at += len + 1) {
 		len = (size_t)((const char *)memchr(ready.p + at, '\n', ready.len - at) - (ready.p + at));
-		assert_int_equal(json_array_append_new(kept.unread, json_loadb(ready.p + at, len, 0, NULL)), 0);
+		assert_int_equal(json_array_append_new(kept.unread, json_loadb(ready.p + at, len, 0, nullptr)), 0);
 	}
 	outbox_discard(node.outbox);
 }
 
-/* Returns the body of the oldest unread line to `dest`, or NULL. */
+/* Returns the body of the oldest unread line to `dest`, or nullptr. */
 static inline json_t *next_sent(const char *dest)
 {
 	json_t *line;
@@ -211,7 +211,7 @@ static inline json_t *next_sent(const char *dest)
 		json_array_remove(kept.unread, i);
 		return json_object_get(line, "body");
 	}
-	return NULL;
+	return nullptr;
 }
 
 static inline json_t *expect_sent_text(const char *dest, struct wire_text pattern)

@@ -11,7 +11,7 @@ enum { WINDOW = 1 << 20, NOBODY = 0, FLOOD = 1, MODEST = 2 };
 
 static void a_client_that_keeps_growing_stays_between_one_and_two_windows(void **state)
 {
-	struct growers all = { 0 };
+	struct growers all = {};
 
 	(void)state;
 	growers_add(&all, FLOOD, WINDOW, WINDOW);
@@ -23,7 +23,7 @@ static void a_client_that_keeps_growing_stays_between_one_and_two_windows(void *
 
 static void old_growth_fades_as_another_client_grows(void **state)
 {
-	struct growers all = { 0 };
+	struct growers all = {};
 
 	(void)state;
 	growers_add(&all, MODEST, WINDOW, WINDOW);
@@ -34,7 +34,7 @@ static void old_growth_fades_as_another_client_grows(void **state)
 
 static void deleted_and_expired_keys_of_one_client_do_not_relieve_a_larger_one(void **state)
 {
-	struct growers all = { 0 };
+	struct growers all = {};
 
 	(void)state;
 	growers_add(&all, FLOOD, WINDOW, WINDOW);
@@ -48,7 +48,7 @@ static void deleted_and_expired_keys_of_one_client_do_not_relieve_a_larger_one(v
 
 static void a_delete_relieves_its_own_client_first(void **state)
 {
-	struct growers all = { 0 };
+	struct growers all = {};
 
 	(void)state;
 	growers_add(&all, FLOOD, 5000, WINDOW);
@@ -60,7 +60,7 @@ static void a_delete_relieves_its_own_client_first(void **state)
 
 static void many_small_clients_do_not_displace_a_large_one(void **state)
 {
-	struct growers all = { 0 };
+	struct growers all = {};
 
 	(void)state;
 	growers_add(&all, FLOOD, WINDOW, WINDOW);
@@ -79,5 +79,5 @@ int main(void)
 		cmocka_unit_test(many_small_clients_do_not_displace_a_large_one),
 	};
 
-	return cmocka_run_group_tests_name("node_growers", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_growers", tests, nullptr, nullptr);
 }

@@ -34,7 +34,7 @@ static void start_with_reply(const char *reply)
 /* Acknowledges the fragments that are ready. */
 static void acknowledge(void)
 {
-	json_t *last = NULL;
+	json_t *last = nullptr;
 
 	for (json_t *body; (body = next_sent("n2"));)
 		last = body;
@@ -138,5 +138,5 @@ int main(void)
 		NODE_TEST(short_pieces_and_those_for_an_old_peer_go_one_per_request),
 	};
 
-	return cmocka_run_group_tests_name("node_links", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_links", tests, nullptr, nullptr);
 }

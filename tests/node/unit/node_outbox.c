@@ -133,7 +133,7 @@ static void no_schedule_of_five_actions_releases_a_message_early_or_loses_it(voi
 
 static void a_line_beyond_the_limit_of_all_buffers_is_dropped_and_counted(void **state)
 {
-	struct buf line = { 0 }, *held;
+	struct buf line = {}, *held;
 
 	(void)state;
 	start();
@@ -162,7 +162,7 @@ static void a_line_beyond_the_limit_of_all_buffers_is_dropped_and_counted(void *
 
 static void after_eagain_the_rest_of_the_output_stays_ready(void **state)
 {
-	struct buf received = { 0 };
+	struct buf received = {};
 	struct wire_text all;
 	int ends[2], error, retries = 0;
 
@@ -339,5 +339,5 @@ int main(void)
 		NODE_TEST(replies_and_returned_requests_share_one_message_per_process),
 	};
 
-	return cmocka_run_group_tests_name("node_outbox", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_outbox", tests, nullptr, nullptr);
 }

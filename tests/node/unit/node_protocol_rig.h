@@ -153,7 +153,7 @@ static inline void core_close(void *driver)
 static inline const char *core_load_snapshot(void *driver, struct wire_text header, uint64_t bytes)
 {
 	(void)driver, (void)header, (void)bytes;
-	return NULL;
+	return nullptr;
 }
 
 static inline const char *core_load_record(void *driver, struct wire_text json, struct store_pos pos)
@@ -164,7 +164,7 @@ static inline const char *core_load_record(void *driver, struct wire_text json, 
 	(void)driver;
 	if (core_entry_of(json, &index, &command) && index > storage_last_index(node.storage))
 		storage_load_entry(node.storage, index, command, pos);
-	return NULL;
+	return nullptr;
 }
 
 static inline void core_load_commit(void *driver, uint64_t index)

@@ -19,7 +19,7 @@ static void push(struct queue *q, uint64_t key)
 
 static void an_empty_queue_has_no_front_and_no_deadline(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 
 	(void)state;
 	assert_null(queue_front(&q));
@@ -37,7 +37,7 @@ static void a_request_keeps_a_copy_of_its_origin_and_body(void **state)
 		.src = wire_text_of(src), .msg_id = wire_text_of(msg_id), .forward = 3, .process = 4, .deadline_ns = 5,
 		.sent = true, .admin = true,
 	};
-	struct queue q = { 0 };
+	struct queue q = {};
 
 	(void)state;
 	queue_push(&q, 1, &from, wire_text_of(body));
@@ -56,7 +56,7 @@ static void a_request_keeps_a_copy_of_its_origin_and_body(void **state)
 
 static void requests_leave_in_order_of_arrival_while_the_buffer_grows(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 	uint64_t pushed = 0;
 
 	(void)state;
@@ -74,7 +74,7 @@ static void requests_leave_in_order_of_arrival_while_the_buffer_grows(void **sta
 
 static void a_request_that_is_done_stays_until_it_reaches_the_front(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 
 	(void)state;
 	for (uint64_t key = 1; key <= 3; key++)
@@ -91,7 +91,7 @@ static void a_request_that_is_done_stays_until_it_reaches_the_front(void **state
 
 static void find_returns_the_first_request_with_the_key_that_is_not_done(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 	struct waiting *first;
 
 	(void)state;
@@ -112,12 +112,12 @@ static void find_returns_the_first_request_with_the_key_that_is_not_done(void **
 
 static void a_position_stays_valid_until_its_request_is_popped(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 	uint64_t position;
 
 	(void)state;
 	push(&q, 1);
-	position = queue_position(&q, NULL);
+	position = queue_position(&q, nullptr);
 	assert_null(queue_at(&q, position));
 	push(&q, 2);
 	queue_pop(&q);
@@ -132,13 +132,13 @@ static void a_position_stays_valid_until_its_request_is_popped(void **state)
 
 static void truncation_removes_a_request_and_all_later_ones(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 
 	(void)state;
 	for (uint64_t key = 1; key <= 4; key++)
 		push(&q, key);
 	queue_pop(&q);
-	queue_truncate(&q, queue_position(&q, NULL));
+	queue_truncate(&q, queue_position(&q, nullptr));
 	assert_int_equal(q.count, 3);
 	queue_truncate(&q, queue_position(&q, queue_find(&q, 3)));
 	assert_int_equal(q.count, 1);
@@ -149,7 +149,7 @@ static void truncation_removes_a_request_and_all_later_ones(void **state)
 
 static void only_an_empty_queue_shrinks(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 
 	(void)state;
 	push(&q, 1);
@@ -169,7 +169,7 @@ static void mark_done(void *ctx, struct waiting *w)
 
 static void requests_expire_on_time_whatever_the_order_of_their_deadlines(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 
 	(void)state;
 	for (uint64_t now_ns = 1; now_ns < 5000; now_ns++) {
@@ -193,13 +193,13 @@ static void requests_expire_on_time_whatever_the_order_of_their_deadlines(void *
 
 static void a_truncated_straggler_does_not_expire_the_request_that_takes_its_position(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 	uint64_t position, now_ns = 50;
 
 	(void)state;
 	push(&q, 9);
 	push(&q, 5);
-	position = queue_position(&q, NULL);
+	position = queue_position(&q, nullptr);
 	push(&q, 2);
 	queue_truncate(&q, position);
 	push(&q, 12);
@@ -221,7 +221,7 @@ static void postpone_key_1(void *ctx, struct waiting *w)
 
 static void a_postponed_request_keeps_its_deadline_and_does_not_delay_the_others(void **state)
 {
-	struct queue q = { 0 }, other = { 0 };
+	struct queue q = {}, other = {};
 	struct origin from;
 
 	(void)state;
@@ -249,7 +249,7 @@ static void a_postponed_request_keeps_its_deadline_and_does_not_delay_the_others
 static void the_order_of_arrival_keeps_the_requests_of_one_line_in_queue_order(void **state)
 {
 	static const uint64_t arrival[] = { 7, 3, 7, 3, 5 }, expected[] = { 1, 3, 4, 0, 2 };
-	struct queue q = { 0 };
+	struct queue q = {};
 	struct waiting **sorted;
 
 	(void)state;
@@ -273,7 +273,7 @@ static struct waiting *find_by_scan(const struct queue *q, uint64_t key)
 
 static void a_search_finds_the_same_request_as_a_scan(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 	uint64_t seed = 1, last = 1;
 
 	(void)state;
@@ -299,7 +299,7 @@ static void a_search_finds_the_same_request_as_a_scan(void **state)
 /* A search that started at the front again would stop at the key that is planted near it. */
 static void a_search_does_not_visit_all_earlier_requests_again(void **state)
 {
-	struct queue q = { 0 };
+	struct queue q = {};
 
 	(void)state;
 	for (uint64_t key = 1; key <= 10000; key++)
@@ -330,5 +330,5 @@ int main(void)
 		cmocka_unit_test(a_search_does_not_visit_all_earlier_requests_again),
 	};
 
-	return cmocka_run_group_tests_name("node_queue", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_queue", tests, nullptr, nullptr);
 }

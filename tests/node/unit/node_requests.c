@@ -426,5 +426,5 @@ int main(void)
 		NODE_TEST(a_write_that_the_protocol_has_not_accepted_stays_ahead_of_its_clients_next_one),
 	};
 
-	return cmocka_run_group_tests_name("node_requests", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_requests", tests, nullptr, nullptr);
 }

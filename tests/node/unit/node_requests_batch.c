@@ -100,7 +100,7 @@ static void command_counts_match_an_array(void **state)
 {
 	enum { STEPS = 3000 };
 	static uint32_t commands[STEPS + 1];
-	struct command_counts counts = { 0 };
+	struct command_counts counts = {};
 	uint64_t random = 1, first = 1, last = 0, snapshot = 0;
 
 	(void)state;
@@ -139,5 +139,5 @@ int main(void)
 		cmocka_unit_test(command_counts_match_an_array),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

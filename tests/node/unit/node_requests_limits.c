@@ -358,7 +358,7 @@ static void the_requests_that_wait_for_a_former_leader_leave_room_for_new_ones(v
 
 static void a_forwarded_join_does_not_keep_the_answered_requests_behind_it(void **state)
 {
-	struct buf answers = { 0 };
+	struct buf answers = {};
 	json_t *join;
 
 	(void)state;
@@ -456,5 +456,5 @@ int main(void)
 		NODE_TEST(a_request_for_a_register_is_refused_if_its_copies_do_not_fit),
 	};
 
-	return cmocka_run_group_tests_name("node_requests_limits", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_requests_limits", tests, nullptr, nullptr);
 }

@@ -286,7 +286,7 @@ static int renewals_that_overtake(int count)
 	for (int i = 0; i < count; i++)
 		request("c2", "{'type':'keep','lease':'a'}");
 	for (json_t *body; (body = next_sent("n2"));)
-		overtaking += json_object_get(body, "requests") != NULL;
+		overtaking += json_object_get(body, "requests") != nullptr;
 	return overtaking;
 }
 
@@ -320,5 +320,5 @@ int main(void)
 		NODE_TEST(renewals_overtake_a_large_forward_only_within_a_budget),
 	};
 
-	return cmocka_run_group_tests_name("node_requests_progress", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_requests_progress", tests, nullptr, nullptr);
 }

@@ -141,7 +141,7 @@ static void a_stale_read_needs_no_leader(void **state)
 
 static void a_watch_reads_a_long_history_of_large_values_in_several_turns(void **state)
 {
-	struct buf write = { 0 };
+	struct buf write = {};
 	int turns = 1;
 
 	(void)state;
@@ -327,5 +327,5 @@ int main(void)
 		NODE_TEST(a_change_that_the_protocol_refuses_permanently_gets_a_definite_error),
 	};
 
-	return cmocka_run_group_tests_name("node_requests_read", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_requests_read", tests, nullptr, nullptr);
 }

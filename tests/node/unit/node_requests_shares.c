@@ -15,8 +15,8 @@ static void a_modest_client_is_admitted_beside_up_to_three_floods_of_any_sizes(v
 	(void)state;
 	for (uint64_t seed = 1; seed <= 60; seed++) {
 		uint64_t dice = seed, flooders = 1 + seed % 3, most_bytes = UINT64_C(64) << splitmix_next(&dice) % 15;
-		struct ledger ledger = { 0 };
-		struct load total = { 0 };
+		struct ledger ledger = {};
+		struct load total = {};
 
 		for (int step = 0; step < 20000; step++) {
 			/* The first flood has no name.  The floods run one after the other, or concurrently. */
@@ -40,7 +40,7 @@ static void a_modest_client_is_admitted_beside_up_to_three_floods_of_any_sizes(v
 
 static void accounts_are_reused_and_clients_beyond_them_count_as_unnamed(void **state)
 {
-	struct ledger ledger = { 0 };
+	struct ledger ledger = {};
 	uint16_t account = LEDGER_UNNAMED;
 
 	(void)state;
@@ -150,5 +150,5 @@ int main(void)
 		NODE_TEST(the_requests_on_registers_have_a_reserve_too),
 	};
 
-	return cmocka_run_group_tests_name("node_requests_shares", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_requests_shares", tests, nullptr, nullptr);
 }

@@ -29,7 +29,7 @@ static void start_watches(const char *client, unsigned count, const char *fields
 /* Returns the index. */
 static uint64_t write_key(const char *key, int value_bytes)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	buf_printf(&b, "{\"type\":\"write\",\"key\":\"%s\",\"value\":\"%*s\"}", key, value_bytes, "");
 	append_entry((struct wire_text){ b.at, b.len });
@@ -57,7 +57,7 @@ static struct { uint64_t index; unsigned key; } change[CHANGES_MAX];
 static size_t changes;
 
 static struct follower {
-	const char *client, *fields;    /* NULL: it has not started */
+	const char *client, *fields;    /* nullptr: it has not started */
 	unsigned key;                   /* KEYS: any */
 	size_t next;                    /* the first change that it has not passed */
 } follower[WATCHES];
@@ -308,5 +308,5 @@ int main(void)
 		NODE_TEST(an_unwatch_waits_only_for_the_pending_requests_of_its_sender),
 	};
 
-	return cmocka_run_group_tests_name("node_requests_watch", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_requests_watch", tests, nullptr, nullptr);
 }

@@ -22,7 +22,7 @@ struct setup {
 	enum module module;
 	bool on_disk;                   /* in a temporary directory; otherwise the store is volatile */
 	bool founding;                  /* the cluster has no id yet; otherwise it has CLUSTER_ID */
-	const struct machine *machine;  /* NULL: the key-value store */
+	const struct machine *machine;  /* nullptr: the key-value store */
 };
 
 static struct {
@@ -37,7 +37,7 @@ static struct {
 
 /* --- Recording hooks --- */
 
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 static inline void record(enum module module, const char *format, ...)
 {
 	char call[64];
@@ -203,7 +203,7 @@ static inline bool on_write_waits(struct node *n, uint64_t index)
 static inline void on_write_places(struct node *n, uint64_t index, struct kv_places *places)
 {
 	(void)n, (void)index;
-	*places = (struct kv_places){ 0 };
+	*places = (struct kv_places){};
 }
 
 static inline bool on_snapshot_fits(struct node *n)
@@ -303,7 +303,7 @@ static inline int load_record(void *ctx, const char *json, size_t len, struct st
 	struct wire_text text = { json, len };
 
 	(void)ctx;
-	*why = node.consensus ? consensus_load_record(node.consensus, text, pos) : core_load_record(NULL, text, pos);
+	*why = node.consensus ? consensus_load_record(node.consensus, text, pos) : core_load_record(nullptr, text, pos);
 	return *why ? STORE_ECORRUPT : 0;
 }
 
@@ -321,10 +321,10 @@ static inline void load_directory(void)
 	if (node.consensus)
 		consensus_open(node.consensus, &initial);
 	if (node.apply) {
-		apply_open(node.apply, machine ? machine : &kv_machine, machine ? NULL : kv_machine_open(1));
+		apply_open(node.apply, machine ? machine : &kv_machine, machine ? nullptr : kv_machine_open(1));
 		assert_int_equal(apply_load_snapshot(node.apply, &budget, &report), 0);
 	}
-	assert_int_equal(store_replay(storage_store(node.storage), load_record, NULL, &torn, &report), 0);
+	assert_int_equal(store_replay(storage_store(node.storage), load_record, nullptr, &torn, &report), 0);
 }
 
 static inline void boot(bool first)
@@ -340,7 +340,7 @@ static inline void boot(bool first)
 		return;
 	if (first && !rig.setup.founding)
 		consensus_load_record(node.consensus, json_text("{'cluster_id':%d,'after':0}", CLUSTER_ID),
-				      (struct store_pos){ 0 });
+				      (struct store_pos){});
 	consensus_load_finished(node.consensus);
 	if (node.requests)
 		requests_start(node.requests);
@@ -366,7 +366,7 @@ static inline void rig_start(struct setup setup)
 	boot(true);
 	storage_append_text(node.storage, json_text("{'first':true}"));
 	settle();
-	node.counters = (struct counters){ 0 };
+	node.counters = (struct counters){};
 	forget_hooks();
 }
 
@@ -429,7 +429,7 @@ static inline struct wire_text write_of(int value)
 static inline bool receive_snapshot(uint64_t index, int value)
 {
 	void *state = kv_machine_open(1);
-	struct buf text = { 0 }, file = { 0 }, string = { 0 };
+	struct buf text = {}, file = {}, string = {};
 	struct wire_text last;
 	struct wire_value data;
 	struct json_scan scan;

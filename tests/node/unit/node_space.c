@@ -270,7 +270,7 @@ static void a_leader_applies_the_rules_to_its_best_quorum(void **state)
 
 static void a_refusal_names_the_nodes_without_room(void **state)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	(void)state;
 	start("n1");
@@ -556,5 +556,5 @@ int main(void)
 		NODE_TEST(a_follower_that_abandons_a_received_snapshot_is_stalled),
 	};
 
-	return cmocka_run_group_tests_name("node_space", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_space", tests, nullptr, nullptr);
 }

@@ -142,7 +142,7 @@ static void a_failed_flush_exits_with_a_system_error(void **state)
 	rig_start((struct setup){ .module = STORAGE, .on_disk = true });
 	append_entries(1);
 	storage_turn(node.storage);
-	fflush(NULL);
+	fflush(nullptr);
 	child = fork();
 	if (!child) {
 		disk.failing = true;
@@ -236,7 +236,7 @@ static void compaction_drops_old_segments_unless_they_are_kept(void **state)
 	storage_compact(node.storage, 15, (struct store_pos){ .segment = 1 });
 	assert_int_equal(storage_first_index(node.storage), 15);
 	assert_int_equal(store_log_bytes(storage_store(node.storage)), bytes);
-	storage_compact(node.storage, 15, (struct store_pos){ 0 });
+	storage_compact(node.storage, 15, (struct store_pos){});
 	assert_true(store_log_bytes(storage_store(node.storage)) < bytes / 2);
 	expect_large_entries(15, 20, 1);
 }
@@ -251,7 +251,7 @@ static void compaction_keeps_a_segment_whose_state_ends_in_the_next_one(void **s
 	storage_end_segment(node.storage);
 	storage_turn(node.storage);
 	finish_all_jobs();
-	storage_compact(node.storage, 2, (struct store_pos){ 0 });
+	storage_compact(node.storage, 2, (struct store_pos){});
 	assert_true(store_log_bytes(storage_store(node.storage)) > SEGMENT_BYTES);
 }
 
@@ -427,5 +427,5 @@ int main(void)
 		NODE_TEST(a_disk_is_backlogged_first_and_overrun_at_twice_the_backlog),
 	};
 
-	return cmocka_run_group_tests_name("node_storage", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_storage", tests, nullptr, nullptr);
 }

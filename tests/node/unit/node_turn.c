@@ -123,5 +123,5 @@ int main(void)
 		NODE_TEST(waiting_input_excuses_the_silence_of_followers_for_a_limited_time),
 	};
 
-	return cmocka_run_group_tests_name("node_turn", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("node_turn", tests, nullptr, nullptr);
 }

@@ -20,7 +20,7 @@
 #ifndef TESTS_UNIT_PAXOS_INVARIANTS_H
 #define TESTS_UNIT_PAXOS_INVARIANTS_H
 
-static struct shell *shell_at(int n);           /* NULL: there is no such node */
+static struct shell *shell_at(int n);           /* nullptr: there is no such node */
 static bool shell_runs(int n);
 static uint64_t shell_clock(int n);
 static uint32_t shell_life(int n);              /* grows when it starts */
@@ -193,7 +193,7 @@ static uint64_t voters_for(const struct seen *e, const struct paxos_config *conf
 static const struct paxos_config *config_for(paxos_slot slot, const struct paxos_ballot *ballot)
 {
 	while (slot-- > 1)
-		for (struct seen *e = known.chosen[slot].config ? known.seen[slot] : NULL; e; e = e->next)
+		for (struct seen *e = known.chosen[slot].config ? known.seen[slot] : nullptr; e; e = e->next)
 			if (e->id == known.chosen[slot].id && paxos_ballot_cmp(&e->ballot, ballot) <= 0)
 				return known.chosen[slot].config;
 	return &known.initial;
@@ -212,7 +212,7 @@ static void judge_slot(paxos_slot slot)
 		if (!known.chosen[slot].ballot.round || paxos_ballot_cmp(&e->ballot, &known.chosen[slot].ballot) < 0)
 			known.chosen[slot].ballot = e->ballot;
 	}
-	for (struct seen *e = known.chosen[slot].voted_id ? known.seen[slot] : NULL; e; e = e->next)
+	for (struct seen *e = known.chosen[slot].voted_id ? known.seen[slot] : nullptr; e; e = e->next)
 		holds(e->id == known.chosen[slot].voted_id || paxos_ballot_cmp(&e->ballot, &known.chosen[slot].ballot) < 0,
 		      "no later ballot proposes anything else than was chosen");
 }
@@ -254,7 +254,7 @@ static struct seen *check_value(paxos_slot slot, const struct paxos_ballot *ball
 static void vote(const struct shell *s, paxos_slot slot, const struct paxos_ballot *ballot, bool named)
 {
 	const struct store *d = &s->disk;
-	const struct item *item = slot > d->base && slot <= d->base + d->count ? &d->item[slot - d->base - 1] : NULL;
+	const struct item *item = slot > d->base && slot <= d->base + d->count ? &d->item[slot - d->base - 1] : nullptr;
 	uint64_t bit = vote_of(s->number);
 	int later = item ? paxos_ballot_cmp(&item->ballot, ballot) : -1;
 	struct seen *e;
@@ -307,7 +307,7 @@ static bool promises(const struct paxos_out *out)
 
 static void check_word(const struct shell *s, const struct paxos_in *in, const struct paxos_out *out)
 {
-	const struct paxos_message *m = in->kind == PAXOS_RECV && !in->message->instance ? in->message : NULL;
+	const struct paxos_message *m = in->kind == PAXOS_RECV && !in->message->instance ? in->message : nullptr;
 	struct paxos_ballot promised = paxos_promised(s->paxos);
 	int n = s->number;
 
@@ -355,7 +355,7 @@ static void check_quorum_heard(const struct shell *s)
 
 static void check_lease(int n)
 {
-	const struct shell *s = shell_runs(n) ? shell_at(n) : NULL;
+	const struct shell *s = shell_runs(n) ? shell_at(n) : nullptr;
 
 	if (s && paxos_role(s->paxos) == PAXOS_IS_LEADER && paxos_chosen_upto(s->paxos) < known.chosen_max)
 		holds(!paxos_would_read(s->paxos, shell_clock(n)), "a lease is over before others choose");
@@ -600,7 +600,7 @@ static void check_answer(const struct shell *s, const struct request *r, long va
 /* Nobody takes the cluster apart meanwhile: of two voters, one without its disk, there is no way back. */
 static bool is_whole(void)
 {
-	const struct shell *s = known.last_wiped ? shell_at(known.last_wiped) : NULL;
+	const struct shell *s = known.last_wiped ? shell_at(known.last_wiped) : nullptr;
 
 	return !s || (s->alive && paxos_votes(s->paxos));
 }

@@ -151,5 +151,5 @@ int main(void)
 		cmocka_unit_test(a_candidate_repeats_a_lost_prepare_while_a_long_promise_arrives),
 	};
 
-	return cmocka_run_group_tests_name("paxos_long_promise", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("paxos_long_promise", tests, nullptr, nullptr);
 }

@@ -119,5 +119,5 @@ int main(void)
 		cmocka_unit_test(acknowledged_fragments_do_not_keep_a_lost_incarnation_alive),
 	};
 
-	return cmocka_run_group_tests_name("paxos_replication", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("paxos_replication", tests, nullptr, nullptr);
 }

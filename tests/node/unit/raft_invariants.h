@@ -15,7 +15,7 @@
 #ifndef TESTS_UNIT_RAFT_INVARIANTS_H
 #define TESTS_UNIT_RAFT_INVARIANTS_H
 
-static struct shell *shell_at(int n);           /* NULL: there is no such node */
+static struct shell *shell_at(int n);           /* nullptr: there is no such node */
 static bool shell_runs(int n);
 static uint64_t shell_clock(int n);
 
@@ -171,7 +171,7 @@ static void check_commit(struct shell *s, const struct raft_out *out, bool led)
 
 static void check_word(const struct shell *s, const struct raft_in *in, const struct raft_out *out)
 {
-	const struct raft_message *m = in->kind == RAFT_RECV ? in->message : NULL;
+	const struct raft_message *m = in->kind == RAFT_RECV ? in->message : nullptr;
 	int n = s->number;
 
 	/* The leader told it to run for itself, and trusts nobody's word from then on. */
@@ -210,7 +210,7 @@ static void check_majority_heard(const struct shell *s)
 
 static void check_lease(int n)
 {
-	const struct shell *s = shell_runs(n) ? shell_at(n) : NULL;
+	const struct shell *s = shell_runs(n) ? shell_at(n) : nullptr;
 
 	if (s && raft_role(s->raft) == RAFT_LEADER && raft_commit_index(s->raft) < known.committed_max)
 		holds(!raft_would_read(s->raft, shell_clock(n)), "a lease is over before others commit");
@@ -223,7 +223,7 @@ static const struct raft_member *member_of(const struct raft_config *config, con
 	for (uint32_t i = 0; i < config->count; i++)
 		if (strcmp(config->member[i].name, name) == 0)
 			return &config->member[i];
-	return NULL;
+	return nullptr;
 }
 
 static void check_voters(const struct shell *s, const struct raft_out *out)
@@ -293,7 +293,7 @@ static void check_promise(const struct packet *p)
 /* Nobody takes the cluster apart meanwhile. */
 static bool is_whole(void)
 {
-	const struct shell *s = known.last_wiped ? shell_at(known.last_wiped) : NULL;
+	const struct shell *s = known.last_wiped ? shell_at(known.last_wiped) : nullptr;
 
 	return !s || (s->alive && raft_role(s->raft) != RAFT_LEARNER);
 }
@@ -319,7 +319,7 @@ static bool has_config(const struct shell *s, const struct raft_config *config)
  */
 static bool may_lose_disk(int n, const struct raft_config *config)
 {
-	const struct raft_member *lost = shell_at(n)->disk.incarnation ? member_of(config, shell_at(n)->name) : NULL;
+	const struct raft_member *lost = shell_at(n)->disk.incarnation ? member_of(config, shell_at(n)->name) : nullptr;
 	const struct raft_config *first = &shell_at(n)->options.initial;
 	uint32_t voters = 0;
 

@@ -53,5 +53,5 @@ int main(void)
 		cmocka_unit_test(a_heartbeat_during_a_long_flush_is_answered_with_the_durable_index),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -41,7 +41,7 @@ static void a_handler_has_the_functions_that_its_row_needs(void **state)
 
 		if (!row->is_of_store)
 			continue;
-		if (request_row_writes(row) != (handler->apply != NULL))
+		if (request_row_writes(row) != (handler->apply != nullptr))
 			fail_msg("'%s' needs `apply` exactly if its row writes or removes", row->type.p);
 		if (row->effect == EFFECT_READS && !handler->read)
 			fail_msg("'%s' needs `read`", row->type.p);
@@ -118,5 +118,5 @@ int main(void)
 		cmocka_unit_test(the_listeners_know_each_request_of_an_administrator),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -42,7 +42,7 @@ static void obey(char *line)
 
 	while (n < WORDS_MAX && (word[n] = strtok_r(rest, " \t\n", &rest)))
 		n++;
-	word[n] = NULL;
+	word[n] = nullptr;
 	if (n == 0 || word[0][0] == '#')
 		return;
 	first = strcmp(word[0], "quiet") == 0;
@@ -78,7 +78,7 @@ static void world_release(void)
 /* Runs the commands of a file; gives it back as it should be. */
 static struct text play(FILE *f)
 {
-	struct text is = { NULL, 0, 0 };
+	struct text is = { nullptr, 0, 0 };
 	char line[4096];
 	bool output = false;
 

@@ -32,13 +32,13 @@ static uint64_t *add(struct search_set *set, uint64_t state, uint64_t value)
 {
 	static const struct search_rule rule = { .hash = hash, .covers = covers };
 
-	return search_set_add(set, &rule, NULL, (uint64_t[STRIDE]){ state, 0, value }, NULL);
+	return search_set_add(set, &rule, nullptr, (uint64_t[STRIDE]){ state, 0, value }, nullptr);
 }
 
 static void a_set_keeps_only_uncovered_configurations(void **unused)
 {
 	enum { STATES = 1000 };
-	struct memory memory = { 0 };
+	struct memory memory = {};
 	struct search_set set = { .memory = &memory, .stride = STRIDE, .limit = 2 * STATES };
 
 	(void)unused;
@@ -59,7 +59,7 @@ static void narrowing_keeps_the_best_and_then_the_earliest(void **unused)
 {
 	static const uint64_t scores[] = { 1007, 1003, 9000, 1007, 1000, 1007 };
 	static const bool kept[] = { true, true, false, true, true, false };
-	struct memory memory = { 0 };
+	struct memory memory = {};
 	struct search_set set = { .memory = &memory, .stride = STRIDE };
 
 	(void)unused;
@@ -86,7 +86,7 @@ static void extend(struct search_frame *f, uint32_t op)
 static void sweeps_keep_the_order_of_a_checkpoint(void **unused)
 {
 	enum { OPS = 20000 };
-	struct search_frame f = { 0 };
+	struct search_frame f = {};
 	const uint32_t *order;
 
 	(void)unused;
@@ -112,9 +112,9 @@ static void sweeps_keep_the_order_of_a_checkpoint(void **unused)
 static void full_pools_do_not_disturb_their_neighbours(void **unused)
 {
 	enum { POOLS = 40, MEMBERS = 7, WORDS = 3 };
-	uint64_t config[CONFIG_BODY + WORDS] = { 0 }, *fields = config + CONFIG_BODY;
-	struct search_pools pools = { 0 };
-	struct memory memory = { 0 };
+	uint64_t config[CONFIG_BODY + WORDS] = {}, *fields = config + CONFIG_BODY;
+	struct search_pools pools = {};
+	struct memory memory = {};
 
 	(void)unused;
 	for (uint32_t op = 0; op < POOLS * MEMBERS; op++)
@@ -147,8 +147,8 @@ static uint32_t probed(const struct search_bisect *b)
 static void bisection_finds_every_subset(void **unused)
 {
 	enum { CANDIDATES = 10 };
-	struct search_bisect b = { 0 };
-	struct memory memory = { 0 };
+	struct search_bisect b = {};
+	struct memory memory = {};
 
 	(void)unused;
 	for (uint32_t needed = 0; needed < UINT32_C(1) << CANDIDATES; needed++) {
@@ -174,5 +174,5 @@ int main(void)
 		cmocka_unit_test(bisection_finds_every_subset),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -210,5 +210,5 @@ int main(void)
 		TEST(dropped_segments_hold_few_descriptors_while_the_deletion_lags),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

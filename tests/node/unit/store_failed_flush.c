@@ -249,5 +249,5 @@ int main(void)
 		TEST(a_flush_that_finds_no_room_is_written_again_from_the_reserve),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

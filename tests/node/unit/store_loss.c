@@ -15,7 +15,7 @@ static unsigned newest;                 /* the segment of the last record */
 static int see_from_any(void *ctx, const char *json, size_t len, struct store_pos pos, const char **why)
 {
 	if (!seen.count)
-		seen.first = strtoull(json + strlen("{\"n\":"), NULL, 10);
+		seen.first = strtoull(json + strlen("{\"n\":"), nullptr, 10);
 	return see(ctx, json, len, pos, why);
 }
 
@@ -44,11 +44,11 @@ static int start(void)
 	uint64_t index = 0, bytes;
 	int rc = store_open(&store, &o, &report);
 
-	seen = (struct seen){ 0 };
+	seen = (struct seen){};
 	if (rc)
 		return rc;
 	if (!store_snapshot_newest(store, &index, &bytes))
-		rc = store_snapshot_load(store, index, skip_line, NULL, &report);
+		rc = store_snapshot_load(store, index, skip_line, nullptr, &report);
 	if (!rc)
 		rc = store_replay(store, see_from_any, &seen, &torn, &report);
 	if (!rc)
@@ -121,7 +121,7 @@ static void try_bytes(const char *what, const char *path, struct bytes b, size_t
 static void damage_file(const char *name, bool old_release)
 {
 	struct bytes b = file_bytes(in_dir(name)), manifest = file_bytes(in_dir("manifest"));
-	struct bytes kept = old_release ? (struct bytes){ 0 } : manifest, copy = { malloc(b.len), b.len };
+	struct bytes kept = old_release ? (struct bytes){} : manifest, copy = { malloc(b.len), b.len };
 	size_t used = written_end(b);
 	char path[128];
 
@@ -141,8 +141,8 @@ static void damage_file(const char *name, bool old_release)
 			try_bytes("overwritten", path, copy, at, kept);
 		}
 	/* Without a manifest the oldest segment may have been dropped. */
-	if (!old_release || strtoul(name, NULL, 10) != position[first_kept].segment)
-		try_bytes("removed", path, (struct bytes){ 0 }, 0, kept);
+	if (!old_release || strtoul(name, nullptr, 10) != position[first_kept].segment)
+		try_bytes("removed", path, (struct bytes){}, 0, kept);
 	try_bytes("restored", path, b, 0, manifest);
 	assert_int_equal(start(), 0);
 	free(copy.p);
@@ -153,7 +153,7 @@ static void damage_file(const char *name, bool old_release)
 static void damage_every_file(bool old_release)
 {
 	struct dirent **entry;
-	int count = scandir(dir, &entry, NULL, alphasort);
+	int count = scandir(dir, &entry, nullptr, alphasort);
 
 	for (int i = 0; i < count; i++) {
 		if (entry[i]->d_name[0] != '.' && strcmp(entry[i]->d_name, "lock") != 0)
@@ -273,7 +273,7 @@ static void a_file_that_an_older_release_filled_exactly_opens(void **state)
 	assert_int_equal(unlink(in_dir("manifest")), 0);
 	for (int run = 0; run < 2; run++) {
 		assert_int_equal(store_open(&store, &o, &report), 0);
-		assert_int_equal(store_replay(store, skip_record, NULL, &torn, &report), 0);
+		assert_int_equal(store_replay(store, skip_record, nullptr, &torn, &report), 0);
 		assert_int_equal(store_log_bytes(store), end);
 		must_close();
 	}
@@ -294,5 +294,5 @@ int main(void)
 		TEST(a_file_that_an_older_release_filled_exactly_opens),
 	};
 
-	return cmocka_run_group_tests_name("store_loss", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("store_loss", tests, nullptr, nullptr);
 }

@@ -41,5 +41,5 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_reserve_grows_without_fallocate, make_dir, remove_dir),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

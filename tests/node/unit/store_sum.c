@@ -30,7 +30,7 @@ static int pause_at_line(void *ctx, const char *json, size_t len, const char **w
 
 static int load(uint64_t index)
 {
-	return store_snapshot_load(store, index, ignore_line, NULL, &report);
+	return store_snapshot_load(store, index, ignore_line, nullptr, &report);
 }
 
 static void restore_file(const char *name, struct bytes b)
@@ -51,7 +51,7 @@ static int start_from(uint64_t index)
 
 	assert_int_equal(store_open(&store, &(struct store_options){ .dir = dir, .kind = "raft", .id = "n1" }, &report), 0);
 	rc = load(index);
-	return rc ? rc : store_replay(store, ignore_record, NULL, &torn, &report);
+	return rc ? rc : store_replay(store, ignore_record, nullptr, &torn, &report);
 }
 
 /* Leaves snapshot 5 with a new record, and returns the bytes of that file with an old one. */
@@ -154,7 +154,7 @@ static void a_load_that_a_replacement_overtakes_is_not_damage(void **state)
 	struct bytes old = replace_snapshot();
 
 	(void)state;
-	assert_int_equal(store_snapshot_load(store, 5, pause_at_line, NULL, &report), 1);
+	assert_int_equal(store_snapshot_load(store, 5, pause_at_line, nullptr, &report), 1);
 	write_snapshot(5, "{\"value\":3}");
 	assert_int_equal(load(5), 0);
 	free(old.p);
@@ -172,5 +172,5 @@ int main(void)
 		TEST(a_load_that_a_replacement_overtakes_is_not_damage),
 	};
 
-	return cmocka_run_group_tests_name("store_sum", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("store_sum", tests, nullptr, nullptr);
 }

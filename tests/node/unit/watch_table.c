@@ -16,7 +16,7 @@ static struct watch_table table;
 static uint64_t seed;
 
 static struct model {
-	struct watch *watch;            /* NULL: there is none */
+	struct watch *watch;            /* nullptr: there is none */
 	struct kv_filter filter;
 	char src[16], msg_id[8];
 	uint64_t ends_ns;
@@ -70,7 +70,7 @@ static void put_words(struct buf *b, const char *before, const char *after)
 
 static void draw_filter(struct kv_filter *filter)
 {
-	struct buf b = { 0 };
+	struct buf b = {};
 
 	buf_puts(&b, "{\"type\":\"watch\"");
 	if (below(2)) {
@@ -100,8 +100,8 @@ static void draw_filter(struct kv_filter *filter)
 
 static void assert_search_equals_scan(void)
 {
-	struct buf key = { 0 }, value = { 0 };
-	struct kv_change change = { 0 };
+	struct buf key = {}, value = {};
+	struct kv_change change = {};
 
 	put_key(&key);
 	change.key = model_text(&key);
@@ -127,7 +127,7 @@ static void assert_search_equals_scan(void)
 
 static void assert_lookups_equal_scan(const struct model *m)
 {
-	struct watch *any = watch_table_find(&table, wire_text_of(m->src), (struct wire_text){ 0 });
+	struct watch *any = watch_table_find(&table, wire_text_of(m->src), (struct wire_text){});
 	uint64_t now_ns = below(50), first_ns = UINT64_MAX, found_ns = UINT64_MAX;
 	bool sender_has_watch = false;
 
@@ -142,7 +142,7 @@ static void assert_lookups_equal_scan(const struct model *m)
 			found_ns = other->ends_ns;
 	}
 	assert_int_equal(found_ns, first_ns);
-	assert_int_equal(any != NULL, sender_has_watch);
+	assert_int_equal(any != nullptr, sender_has_watch);
 	assert_true(!any || wire_text_is(watch_origin(any).src, m->src));
 }
 
@@ -150,7 +150,7 @@ static void end_model(struct model *m)
 {
 	watch_table_remove(&table, m->watch);
 	kv_filter_release(&m->filter);
-	m->watch = NULL;
+	m->watch = nullptr;
 }
 
 static void change_model(struct model *m)
@@ -204,7 +204,7 @@ static struct watch_client *fill(const char *src, unsigned count, int prefix_len
 	struct watch *w, *excess;
 
 	do {
-		struct kv_filter filter = { 0 };
+		struct kv_filter filter = {};
 		char msg_id[16];
 
 		snprintf(msg_id, sizeof(msg_id), "%u", ++number);
@@ -273,7 +273,7 @@ static void a_typical_watch_takes_less_than_400_bytes(void **state)
 	seed = 1;
 	watch_table_init(&table, WATCHES, UNLIMITED);
 	for (unsigned i = 0; i < WATCHES; i++) {
-		struct kv_filter filter = { 0 };
+		struct kv_filter filter = {};
 		char src[32];
 
 		snprintf(src, sizeof(src), "kv-%016jx", (uintmax_t)xorshift_next(&seed));
@@ -295,5 +295,5 @@ int main(void)
 		cmocka_unit_test(a_typical_watch_takes_less_than_400_bytes),
 	};
 
-	return cmocka_run_group_tests_name("watch_table", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("watch_table", tests, nullptr, nullptr);
 }

@@ -38,7 +38,7 @@ static bool is_cluster(const struct yaml_value *message)
 {
 	static const char *const fields[] = {
 		"lb_policy", "load_balancing_policy", "load_assignment", "eds_cluster_config", "cluster_type", "connect_timeout",
-		NULL,
+		nullptr,
 	};
 
 	return has_any_field(message, fields) || envoy_has_type(message, ".Cluster");
@@ -96,7 +96,7 @@ static void find_resources(struct envoy_reader *r, struct resources *all)
 
 	for (size_t depth = 1; depth; ) {
 		struct frame *top = &stack[depth - 1];
-		const struct yaml_value *key = top->parent.message->kind == YAML_MAPPING ? top->next : NULL;
+		const struct yaml_value *key = top->parent.message->kind == YAML_MAPPING ? top->next : nullptr;
 		struct resource child = top->parent;
 
 		if (top->next == yaml_after(top->parent.message)) {
@@ -134,8 +134,8 @@ static bool is_candidate(const struct envoy_reader *r, const struct resources *a
 /* Prefers the clusters with the policy that was asked for, and otherwise takes those with the other hash policy. */
 static const struct resource *choose_cluster(struct envoy_reader *r, const struct resources *all)
 {
-	struct like_sections sections[2] = { 0 };
-	const struct resource *chosen[2] = { NULL }, *unhashed = NULL;
+	struct like_sections sections[2] = {};
+	const struct resource *chosen[2] = { nullptr }, *unhashed = nullptr;
 	size_t others = 0;
 	bool fallback;
 
@@ -160,7 +160,7 @@ static const struct resource *choose_cluster(struct envoy_reader *r, const struc
 			   "have no owner", name_of(unhashed).p);
 	else if (like_sections_end(&sections[fallback], r->like, "cluster", " with RING_HASH or MAGLEV", r->fault))
 		r->failed = true;
-	return r->failed ? NULL : chosen[fallback];
+	return r->failed ? nullptr : chosen[fallback];
 }
 
 /* The endpoints of a running Envoy have resolved addresses and their current health, so they are preferred. */
@@ -168,11 +168,11 @@ static void find_assignment(struct envoy_reader *r, const struct resources *all)
 {
 	const struct yaml_value *eds = envoy_field(r->cluster, "eds_cluster_config");
 	struct wire_text service = yaml_text(envoy_field(eds, "service_name"));
-	const struct resource *found = NULL;
+	const struct resource *found = nullptr;
 
 	if (!service.len)
 		service = wire_text_of(r->name);
-	r->assignment = eds ? NULL : envoy_message(r, r->cluster, "load_assignment");
+	r->assignment = eds ? nullptr : envoy_message(r, r->cluster, "load_assignment");
 	for (const struct resource *a = all->at; a < all->at + all->n; a++) {
 		if (a->kind != ASSIGNMENT || (r->assignment && !a->live) || !wire_text_equal(name_of(a), service))
 			continue;
@@ -190,7 +190,7 @@ static void find_assignment(struct envoy_reader *r, const struct resources *all)
 /* An EDS file has no cluster, so the policy is the one that was asked for. */
 static void choose_assignment(struct envoy_reader *r, const struct resources *all)
 {
-	struct like_sections sections = { 0 };
+	struct like_sections sections = {};
 
 	for (const struct resource *a = all->at; a < all->at + all->n; a++) {
 		struct wire_text name = name_of(a);
@@ -210,7 +210,7 @@ static void choose_assignment(struct envoy_reader *r, const struct resources *al
 
 static void choose(struct envoy_reader *r, const struct resources *all)
 {
-	const struct resource *cluster = NULL;
+	const struct resource *cluster = nullptr;
 	size_t clusters = 0;
 
 	for (size_t i = 0; i < all->n; i++)
@@ -232,7 +232,7 @@ static void choose(struct envoy_reader *r, const struct resources *all)
 static void read_cluster(struct envoy_reader *r)
 {
 	const enum envoy_policy asked = r->policy;
-	struct envoy_load load = { 0 };
+	struct envoy_load load = {};
 
 	if (!MEMORY_NEW(&r->nodes->memory, r->set, 1))
 		die_of_memory(sizeof *r->set);
@@ -311,7 +311,7 @@ static bool is_list_without_markup(const char *text, size_t len)
 int like_envoy(struct like *like, struct nodes *nodes, const char *text, size_t len, struct nodes_fault *f)
 {
 	struct envoy_reader r = { .like = like, .nodes = nodes, .fault = f };
-	struct resources all = { 0 };
+	struct resources all = {};
 	struct yaml_tree tree;
 
 	if (is_list_of_nodes(text, len) && is_list_without_markup(text, len)) {

@@ -1,7 +1,7 @@
 /*
  * like_envoy: the parts of the reader of Envoy's configuration.
  *
- * The reader records its first fault, and a field that is absent or invalid yields NULL or its default.  A caller can
+ * The reader records its first fault, and a field that is absent or invalid yields nullptr or its default.  A caller can
  * therefore read several fields, and test `failed` once.
  */
 #ifndef HASHRING_LIKE_ENVOY_H
@@ -40,11 +40,11 @@ struct envoy_reader {
 	struct nodes_fault *fault;
 	bool failed;
 	const struct yaml_value *root;
-	const struct yaml_value *cluster;       /* NULL: the file has only endpoints */
+	const struct yaml_value *cluster;       /* nullptr: the file has only endpoints */
 	const char *name;                       /* of the cluster */
 	const struct yaml_value *assignment;    /* its ClusterLoadAssignment */
 	bool live;                              /* the assignment is from a running Envoy's config_dump */
-	const char *local_name[3];              /* the locality of Envoy itself; NULL: not in the file */
+	const char *local_name[3];              /* the locality of Envoy itself; nullptr: not in the file */
 
 	enum envoy_policy policy;
 	struct ring_envoy *set;
@@ -58,8 +58,8 @@ struct envoy_reader {
 	uint32_t endpoints, endpoints_room;
 };
 
-/* like_envoy_field.c: the JSON mapping of Protocol Buffers.  `message` may be NULL, and `name` is in snake_case. */
-__attribute__((format(printf, 3, 4)))
+/* like_envoy_field.c: the JSON mapping of Protocol Buffers.  `message` may be nullptr, and `name` is in snake_case. */
+[[gnu::format(printf, 3, 4)]]
 void envoy_fail(struct envoy_reader *, size_t line, const char *fmt, ...);
 yaml_match envoy_field_is;
 const struct yaml_value *envoy_field(const struct yaml_value *message, const char *name);
@@ -71,16 +71,16 @@ struct envoy_range {
 };
 uint32_t envoy_number(struct envoy_reader *, const struct yaml_value *message, const char *name, struct envoy_range);
 bool envoy_boolean(struct envoy_reader *, const struct yaml_value *message, const char *name);
-/* Returns the number of an enum's value.  `values` has the names in the order of their numbers, and then NULL. */
+/* Returns the number of an enum's value.  `values` has the names in the order of their numbers, and then nullptr. */
 unsigned envoy_enum(struct envoy_reader *, const struct yaml_value *message, const char *name, const char *const *values);
-/* Returns the string that Envoy makes of a field of a Struct, or NULL for a number, a boolean or a collection. */
+/* Returns the string that Envoy makes of a field of a Struct, or nullptr for a number, a boolean or a collection. */
 const char *envoy_struct_string(struct envoy_reader *, const struct yaml_value *);
 /* Tests whether a message's @type ends in `suffix`. */
 bool envoy_has_type(const struct yaml_value *message, const char *suffix);
 
-/* Iterates over a repeated field, which may be NULL, or a single message in place of a list. */
+/* Iterates over a repeated field, which may be nullptr, or a single message in place of a list. */
 #define ENVOY_EACH(item, field) \
-	for (const struct yaml_value *(item) = (field) ? (field) + ((field)->kind == YAML_SEQUENCE) : NULL; \
+	for (const struct yaml_value *(item) = (field) ? (field) + ((field)->kind == YAML_SEQUENCE) : nullptr; \
 	     (item) && (item) < yaml_after(field); (item) = yaml_after(item))
 
 /* like_envoy_policy.c */

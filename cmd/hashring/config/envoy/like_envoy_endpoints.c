@@ -37,7 +37,7 @@ static enum discovery custom_discovery(struct envoy_reader *r, const struct yaml
 
 static enum discovery read_discovery(struct envoy_reader *r)
 {
-	static const char *const types[] = { "STATIC", "STRICT_DNS", "LOGICAL_DNS", "EDS", "ORIGINAL_DST", NULL };
+	static const char *const types[] = { "STATIC", "STRICT_DNS", "LOGICAL_DNS", "EDS", "ORIGINAL_DST", nullptr };
 	const struct yaml_value *custom = envoy_message(r, r->cluster, "cluster_type");
 
 	if (!r->cluster)
@@ -99,16 +99,16 @@ static const char *read_address(struct envoy_reader *r, struct walk *w, const st
 	return nodes_keep(r->nodes, name, strlen(name));
 }
 
-/* Returns NULL if the endpoint has no usable hash_key.  Keys of metadata have no camelCase form. */
+/* Returns nullptr if the endpoint has no usable hash_key.  Keys of metadata have no camelCase form. */
 static const char *read_hash_key(struct envoy_reader *r, const struct yaml_value *lb_endpoint)
 {
 	const struct yaml_value *metadata = envoy_message(r, envoy_message(r, lb_endpoint, "metadata"), "filter_metadata");
 	const struct yaml_value *key = yaml_find(yaml_find(metadata, "envoy.lb", yaml_equals), "hash_key", yaml_equals);
-	const char *text = key ? envoy_struct_string(r, key) : NULL;
+	const char *text = key ? envoy_struct_string(r, key) : nullptr;
 
 	if (key && !text)
 		like_warn(r->like, key->line, "Envoy ignores hash_key %.60s, because it is not a string: put it in quotes", key->text);
-	return text && *text ? text : NULL;
+	return text && *text ? text : nullptr;
 }
 
 /* A DNS cluster uses the configured address as the default host name. */
@@ -125,7 +125,7 @@ static const char *read_hostname(struct envoy_reader *r, const struct walk *w, c
 
 static enum envoy_health read_health(struct envoy_reader *r, const struct yaml_value *lb_endpoint)
 {
-	static const char *const names[] = { "UNKNOWN", "HEALTHY", "UNHEALTHY", "DRAINING", "TIMEOUT", "DEGRADED", NULL };
+	static const char *const names[] = { "UNKNOWN", "HEALTHY", "UNHEALTHY", "DRAINING", "TIMEOUT", "DEGRADED", nullptr };
 	static const enum envoy_health health[] = {
 		ENVOY_HEALTHY, ENVOY_HEALTHY, ENVOY_UNHEALTHY, ENVOY_DRAINING, ENVOY_UNHEALTHY, ENVOY_DEGRADED,
 	};
@@ -140,9 +140,9 @@ static bool add_node(struct envoy_reader *r, const struct envoy_endpoint *e)
 
 	if (nodes_find(r->nodes, e->name, strlen(e->name)) != RING_NONE)
 		return false;
-	r->nodes->algo = NULL;
+	r->nodes->algo = nullptr;
 	r->fault->line = e->line;
-	r->failed = nodes_add(r->nodes, e->name, strlen(e->name), 1, NULL, 0, r->fault) != 0;
+	r->failed = nodes_add(r->nodes, e->name, strlen(e->name), 1, nullptr, 0, r->fault) != 0;
 	r->nodes->algo = algo;
 	return true;
 }

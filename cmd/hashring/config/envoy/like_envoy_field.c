@@ -57,7 +57,7 @@ const struct yaml_value *envoy_message(struct envoy_reader *r, const struct yaml
 	if (!v || v->kind == YAML_MAPPING)
 		return v;
 	envoy_fail(r, v->line, "%s must be a mapping of fields: check its indentation", name);
-	return NULL;
+	return nullptr;
 }
 
 /* Without quotes, YAML also has hexadecimal and octal integers. */
@@ -137,19 +137,19 @@ const char *envoy_struct_string(struct envoy_reader *r, const struct yaml_value 
 	long long number;
 
 	if (v->kind != YAML_SCALAR)
-		return NULL;
+		return nullptr;
 	if (!v->plain)
 		return v->text;
 	if (word_among(&text, true_words) || word_among(&text, false_words))
-		return NULL;
+		return nullptr;
 	if (!name->plain && parse_number(v, &(double){ 0 }))
-		return NULL;
+		return nullptr;
 	errno = 0;
 	number = strtoll(v->text, &end, 0);
 	if (*end || errno)
 		return v->text;
 	if (number >= INT32_MIN && number <= INT32_MAX)
-		return NULL;
+		return nullptr;
 	return nodes_keep(r->nodes, decimal, (size_t)snprintf(decimal, sizeof decimal, "%lld", number));
 }
 

@@ -41,7 +41,7 @@ static const char *first_supported(struct typed_policy *t, const struct yaml_val
 
 static struct typed_policy find_typed(const struct yaml_value *message)
 {
-	struct typed_policy t = { 0 };
+	struct typed_policy t = {};
 
 	for (;;) {
 		const char *type = first_supported(&t, message);
@@ -139,7 +139,7 @@ static void warn_subsets(struct envoy_reader *r, const struct yaml_value *config
 
 static void read_classic(struct envoy_reader *r, const struct yaml_value *common)
 {
-	static const char *const functions[] = { "XX_HASH", "MURMUR_HASH_2", NULL };
+	static const char *const functions[] = { "XX_HASH", "MURMUR_HASH_2", nullptr };
 
 	if (r->policy == ENVOY_RING_HASH)
 		read_ring(r, envoy_message(r, r->cluster, "ring_hash_lb_config"), functions);
@@ -161,7 +161,7 @@ static void warn_superseded(struct envoy_reader *r, const struct yaml_value *mes
 
 static void read_typed(struct envoy_reader *r, const struct yaml_value *common, struct typed_policy t)
 {
-	static const char *const functions[] = { "DEFAULT_HASH", "XX_HASH", "MURMUR_HASH_2", NULL };
+	static const char *const functions[] = { "DEFAULT_HASH", "XX_HASH", "MURMUR_HASH_2", nullptr };
 	const struct yaml_value *hashing = envoy_message(r, t.config, "consistent_hashing_lb_config");
 
 	if (r->policy == ENVOY_RING_HASH)

@@ -55,7 +55,7 @@ static void measure(struct envoy_reader *r, struct priorities *all)
 /* Healthy endpoints come first, then degraded ones.  The first available level also gets the rounding error. */
 static void divide_by_health(struct priorities *all)
 {
-	uint32_t left = 100, *first = NULL;
+	uint32_t left = 100, *first = nullptr;
 
 	for (int h = ENVOY_HEALTHY; h <= ENVOY_DEGRADED; h++) {
 		for (struct priority *p = all->at; p < all->at + all->n; p++) {
@@ -72,7 +72,7 @@ static void divide_by_health(struct priorities *all)
 /* When every level is in panic, health is disregarded. */
 static void divide_by_count(struct priorities *all, uint32_t endpoints)
 {
-	uint32_t left = 100, *first = NULL;
+	uint32_t left = 100, *first = nullptr;
 
 	for (struct priority *p = all->at; p < all->at + all->n; p++) {
 		uint64_t count = counted(p->count) + p->count[ENVOY_DRAINING];
@@ -96,7 +96,7 @@ static bool is_below(const struct priority *p, uint32_t threshold)
 
 void envoy_divide_load(struct envoy_reader *r, struct envoy_load *load)
 {
-	struct priorities all = { 0 };
+	struct priorities all = {};
 	bool total_panic = true;
 	uint32_t percent = 0;
 

@@ -37,7 +37,7 @@ static bool check_policies(struct envoy_reader *r, const struct yaml_value *poli
 	bool combines = false;
 
 	ENVOY_EACH(policy, policies) {
-		const char *problem = NULL;
+		const char *problem = nullptr;
 
 		if (combines)
 			problem = "Envoy combines this hash policy with the one before it; "
@@ -155,7 +155,7 @@ static void warn_absent_redis(struct envoy_reader *r)
 
 void envoy_read_routes(struct envoy_reader *r)
 {
-	struct users users = { 0 };
+	struct users users = {};
 
 	for (const struct yaml_value *v = r->root; v < yaml_after(r->root); v++)
 		if (v->kind == YAML_MAPPING)

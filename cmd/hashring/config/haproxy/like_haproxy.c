@@ -61,8 +61,8 @@ static int find_backend(const struct like *like, const struct haproxy_file *file
 			struct nodes_fault *f)
 {
 	uint8_t *flags = must_calloc(file->sections, sizeof *flags);
-	const struct haproxy_section *incomplete = NULL;
-	struct like_sections sum = { 0 };
+	const struct haproxy_section *incomplete = nullptr;
+	struct like_sections sum = {};
 	uint64_t found_servers = 0;
 
 	*found = file->section;
@@ -151,7 +151,7 @@ static struct setting *find_setting(struct backend *b, const struct wire_text *k
 	for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
 		if (word_is(keyword, settings[i].keyword))
 			return settings[i].setting;
-	return NULL;
+	return nullptr;
 }
 
 static int parse_line(struct like *like, struct backend *b, const struct haproxy_line *l, struct nodes_fault *f)
@@ -170,9 +170,9 @@ static int parse_line(struct like *like, struct backend *b, const struct haproxy
 	if (l->n > 1)
 		*setting = (struct setting){ { w[1].p, (size_t)(last->p + last->len - w[1].p) }, l->number };
 	if (setting == &b->method)
-		b->balance_fault = haproxy_balance(&b->balance, w, l->n, f) ? *f : (struct nodes_fault){ 0 };
+		b->balance_fault = haproxy_balance(&b->balance, w, l->n, f) ? *f : (struct nodes_fault){};
 	if (setting == &b->type)
-		b->type_fault = parse_hash_type(b, w, l->n, f) ? *f : (struct nodes_fault){ 0 };
+		b->type_fault = parse_hash_type(b, w, l->n, f) ? *f : (struct nodes_fault){};
 	if (setting == &b->type && l->n > 3 && !word_is(&w[3], "avalanche"))
 		like_warn(like, l->number, "ignored the hash-type modifier '%.*s': if it stands for 'avalanche', which changes the "
 			  "owners, write that word in a copy of the file", WORD_ARG(w[3]));

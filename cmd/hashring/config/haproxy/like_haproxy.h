@@ -33,7 +33,7 @@ struct haproxy_file {
 };
 
 /* The file keeps pointers into the text.  Release it after an error too. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int haproxy_file_read(struct haproxy_file *, struct wire_text text, struct nodes_fault *);
 void haproxy_file_release(struct haproxy_file *);
 
@@ -73,7 +73,7 @@ enum haproxy_input {
 struct haproxy_balance {
 	struct wire_text name;
 	bool addresses;                 /* the keys are IP addresses */
-	ring_key_hash *hash;            /* in place of the one that hash-type names, or NULL */
+	ring_key_hash *hash;            /* in place of the one that hash-type names, or nullptr */
 	ring_key_part *part;
 	struct ring_uri uri;
 	unsigned inputs;                /* a set of enum haproxy_input */
@@ -91,7 +91,7 @@ struct wire_text haproxy_argument(const struct wire_text *);
 /* --- like_haproxy_rules.c --- */
 
 /* Warns of each rule that changes what the backend hashes, or that selects a server without the hash. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int haproxy_check_rules(struct like *, const struct haproxy_file *, const struct haproxy_section *backend,
 			const struct haproxy_balance *, struct nodes_fault *);
 
@@ -124,7 +124,7 @@ void haproxy_find_disabled(struct haproxy_servers *, const struct haproxy_file *
 /* Returns the number of servers that a line declares. */
 uint32_t haproxy_count_servers(const struct haproxy_line *);
 /* Applies a `default-server`, `server` or `server-template` line. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int haproxy_parse_server(struct haproxy_servers *, const struct haproxy_line *, struct nodes_fault *);
 /* Completes the seeds, and releases the rest. */
 void haproxy_servers_end(struct haproxy_servers *);

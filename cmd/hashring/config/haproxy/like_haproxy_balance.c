@@ -19,26 +19,26 @@ static const char addresses[] = "src dst fc_src fc_dst hdr_ip req.hdr_ip";
 static const struct fetch {
 	const char *names;
 	unsigned inputs;
-	const char *header;             /* NULL: the argument names the header or variable, if there is one */
+	const char *header;             /* nullptr: the argument names the header or variable, if there is one */
 } fetches[] = {
 	{ "base", HAPROXY_PATH | HAPROXY_HEADER, "host" },
 	{ "cook cookie req.cook", HAPROXY_HEADER, "cookie" },
-	{ "hdr hdr_ip req.fhdr req.hdr req.hdr_ip", HAPROXY_HEADER, NULL },
-	{ "method", HAPROXY_METHOD, NULL },
-	{ "path", HAPROXY_PATH, NULL },
-	{ "pathq", HAPROXY_PATH | HAPROXY_QUERY, NULL },
-	{ "query", HAPROXY_QUERY, NULL },
-	{ "url", HAPROXY_AUTHORITY | HAPROXY_PATH | HAPROXY_QUERY, NULL },
-	{ "url_param urlp", HAPROXY_PARAMETER, NULL },
-	{ "src", HAPROXY_SOURCE, NULL },
-	{ "dst", HAPROXY_DESTINATION, NULL },
-	{ "var", HAPROXY_VARIABLE, NULL },
+	{ "hdr hdr_ip req.fhdr req.hdr req.hdr_ip", HAPROXY_HEADER, nullptr },
+	{ "method", HAPROXY_METHOD, nullptr },
+	{ "path", HAPROXY_PATH, nullptr },
+	{ "pathq", HAPROXY_PATH | HAPROXY_QUERY, nullptr },
+	{ "query", HAPROXY_QUERY, nullptr },
+	{ "url", HAPROXY_AUTHORITY | HAPROXY_PATH | HAPROXY_QUERY, nullptr },
+	{ "url_param urlp", HAPROXY_PARAMETER, nullptr },
+	{ "src", HAPROXY_SOURCE, nullptr },
+	{ "dst", HAPROXY_DESTINATION, nullptr },
+	{ "var", HAPROXY_VARIABLE, nullptr },
 };
 
 /* `balance source` */
 static uint32_t address_hash(const void *p, size_t len)
 {
-	uint8_t address[16] = { 0 };
+	uint8_t address[16] = {};
 	uint32_t word[4];
 
 	like_address(p, len, address);
@@ -167,7 +167,7 @@ static int parse_expression(struct haproxy_balance *b, const struct wire_text *w
 
 bool haproxy_is_text(const struct wire_text *expression)
 {
-	struct haproxy_balance b = { 0 };
+	struct haproxy_balance b = {};
 	struct nodes_fault ignored;
 
 	return !parse_expression(&b, expression, &ignored) && !b.addresses && !(b.inputs & HAPROXY_VARIABLE);

@@ -192,7 +192,7 @@ int haproxy_file_read(struct haproxy_file *file, struct wire_text text, struct n
 	struct parser p = { .file = file, .last_defaults = RING_NONE };
 	int rc;
 
-	*file = (struct haproxy_file){ 0 };
+	*file = (struct haproxy_file){};
 	MUST_RESERVE(file->run, file->runs_room, 1);
 	add_section(&p, HAPROXY_BACKEND, 0);
 	rc = parse_lines(&p, text, f);

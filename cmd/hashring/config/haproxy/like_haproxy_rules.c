@@ -50,7 +50,7 @@ static unsigned header_changes(const struct haproxy_balance *b, struct wire_text
 
 static unsigned named_header_changes(const struct haproxy_balance *b, const char *name)
 {
-	return header_changes(b, (struct wire_text){ name, strlen(name) }, NULL);
+	return header_changes(b, (struct wire_text){ name, strlen(name) }, nullptr);
 }
 
 /* `w` starts at the action.  HAProxy keeps the Host header and the authority of an absolute URI equal. */
@@ -71,9 +71,9 @@ static unsigned rewrite_changes(const struct haproxy_balance *b, const struct wi
 	if (word_is(w, "normalize-uri"))
 		return word_starts(value, "query-") ? HAPROXY_QUERY : PATH_AND_QUERY;
 	if (word_is(w, "del-header"))
-		return header_changes(b, w[1], n > 3 && word_is(&w[2], "-m") ? &w[3] : NULL);
+		return header_changes(b, w[1], n > 3 && word_is(&w[2], "-m") ? &w[3] : nullptr);
 	if (word_among(w, "set-header add-header replace-header replace-value"))
-		return header_changes(b, w[1], NULL) | (word_equal_nocase(w[1], (struct wire_text){ "host", 4 }) ? HAPROXY_AUTHORITY : 0);
+		return header_changes(b, w[1], nullptr) | (word_equal_nocase(w[1], (struct wire_text){ "host", 4 }) ? HAPROXY_AUTHORITY : 0);
 	if (word_among(w, "set-headers-bin add-headers-bin del-headers-bin"))
 		return HAPROXY_HEADER;
 	if (word_is(w, "set-method"))
@@ -126,7 +126,7 @@ static unsigned option_changes(const struct haproxy_balance *b, const struct wir
 		return 0;
 	for (size_t i = 1; i + 1 < n; i++)
 		if (word_is(&w[i], "header"))
-			return header_changes(b, w[i + 1], NULL);
+			return header_changes(b, w[i + 1], nullptr);
 	return named_header_changes(b, word_is(w, "forwardfor") ? "x-forwarded-for" : "x-original-to");
 }
 
@@ -140,7 +140,7 @@ static unsigned regex_changes(const struct haproxy_balance *b, const struct wire
 	while (name.len < text.len && is_name_char(text.p[name.len]))
 		name.len++;
 	if ((anchored || adds) && name.len < text.len && text.p[name.len] == ':')
-		return header_changes(b, name, NULL);
+		return header_changes(b, name, nullptr);
 	if (!word_among(w, "reqrep reqirep"))
 		return HAPROXY_HEADER;
 	/* The usual idiom for the request line excludes the colon that follows a header's name. */
@@ -160,7 +160,7 @@ static unsigned line_changes(struct check *c, const struct haproxy_line *l, size
 	if (word_is(w, "filter"))
 		return word_starts(&w[1], "lua.") ? LUA : 0;
 	if (word_is(w, "unique-id-header"))
-		return header_changes(c->balance, w[1], NULL);
+		return header_changes(c->balance, w[1], nullptr);
 	*words = 3;
 	if (word_is(w, "tcp-request") && l->n > 2)
 		return action_changes(c, w + 2, l->n - 2, l->number);

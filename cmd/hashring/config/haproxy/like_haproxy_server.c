@@ -144,7 +144,7 @@ static int add_server(struct haproxy_servers *all, const struct wire_text *name,
 	all->id[at] = (struct haproxy_id){ s->id, s->key == KEY_ID32 };
 	all->like->seed[at] = seed;
 	all->like->out += out;
-	return nodes_add(all->nodes, name->p, name->len, out ? 0 : s->weight, NULL, 0, f);
+	return nodes_add(all->nodes, name->p, name->len, out ? 0 : s->weight, nullptr, 0, f);
 }
 
 /* Parses a template's FIRST-LAST or NUMBER.  Returns the number of servers, or 0 if the word is invalid. */
@@ -285,7 +285,7 @@ int haproxy_parse_server(struct haproxy_servers *all, const struct haproxy_line 
 /* A server without an id gets the first free number at or after its position. */
 void haproxy_servers_end(struct haproxy_servers *all)
 {
-	struct numbering given = { 0 };
+	struct numbering given = {};
 	uint32_t next = 1;
 
 	for (uint32_t i = 0; i < all->nodes->n; i++)

@@ -87,8 +87,8 @@ static enum hashing named_hashing(const struct like *like)
 static int find_upstream(const struct like *like, struct nginx_cursor c, struct upstream *found, struct nodes_fault *f)
 {
 	static const char *const which[] = { " with `hash KEY [consistent]`", " with `hash KEY`", " with `hash KEY consistent`" };
-	struct upstream bare = { .name = { "", 0 }, .key = { "", 0 }, .body = c }, replaced = { 0 }, u;
-	struct like_sections sum[CONSISTENT + 1] = { 0 };
+	struct upstream bare = { .name = { "", 0 }, .key = { "", 0 }, .body = c }, replaced = {}, u;
+	struct like_sections sum[CONSISTENT + 1] = {};
 	enum hashing best = NO_HASH;
 	struct nginx_statement s;
 	size_t depth = 0;
@@ -191,7 +191,7 @@ static int parse_include(struct reader *r, const struct nginx_statement *s, stru
 	if (++r->includes > INCLUDES_MAX)
 		return nodes_fail(f, "the upstream has more than %d 'include' directives", INCLUDES_MAX);
 	while (nginx_next_file(&all, &path, &content)) {
-		const char *slash = word_starts(given, "/") ? NULL : memrchr(path.p, '/', path.len);
+		const char *slash = word_starts(given, "/") ? nullptr : memrchr(path.p, '/', path.len);
 
 		if (!*pattern)
 			snprintf(pattern, sizeof pattern, "%.*s%.*s", slash ? (int)(slash + 1 - path.p) : 0, path.p,
@@ -250,7 +250,7 @@ int like_nginx(struct like *like, struct nodes *nodes, const char *text, size_t 
 	struct reader r = {
 		.like = like, .text = { text, text + len, 1 }, .upstream.key = { "", 0 }, .servers = { .like = like, .nodes = nodes },
 	};
-	struct upstream u = { 0 };
+	struct upstream u = {};
 	int rc;
 
 	if (find_upstream(like, r.text, &u, f))

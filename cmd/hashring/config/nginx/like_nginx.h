@@ -42,10 +42,10 @@ struct nginx_servers {
 	bool limited;                   /* one of them has `max_conns` */
 };
 
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int nginx_parse_server(struct nginx_servers *, const struct nginx_statement *, struct nodes_fault *);
 /* Sets the layout and the nodes' weights after the last server.  fault->line is the upstream's line. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int nginx_place_servers(const struct nginx_servers *, struct nodes_fault *);
 
 /* --- like_nginx_rules.c --- */

@@ -107,7 +107,7 @@ void nginx_scopes_read(struct nginx_scopes *all, struct nginx_cursor text, struc
 	struct nginx_walk w = { .cursor = text };
 	const struct nginx_statement *s = &w.statement;
 
-	*all = (struct nginx_scopes){ 0 };
+	*all = (struct nginx_scopes){};
 	MUST_RESERVE(all->at, all->room, 1);
 	all->at[all->n++] = (struct nginx_scope){ .end = 1 };
 	while (nginx_walk(&w)) {

@@ -90,7 +90,7 @@ int nginx_parse_server(struct nginx_servers *all, const struct nginx_statement *
 	node = nodes->n ? nodes_find(nodes, name->p, name->len) : RING_NONE;
 	if (node == RING_NONE) {
 		node = nodes->n;
-		if (nodes_add(nodes, name->p, name->len, (uint64_t)server.weight, NULL, 0, f))
+		if (nodes_add(nodes, name->p, name->len, (uint64_t)server.weight, nullptr, 0, f))
 			return -1;
 		nodes->at[node].weight = 0;
 	}

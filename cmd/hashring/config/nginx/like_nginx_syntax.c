@@ -149,7 +149,7 @@ static const char *find_file(const struct nginx_cursor *c, struct wire_text *pat
 	struct wire_text rest = { c->at, (size_t)(c->end - c->at) }, line;
 
 	while (word_next_part(&rest, '\n', &line)) {
-		const char *colon = word_starts(&line, heading) ? memrchr(line.p, ':', line.len) : NULL;
+		const char *colon = word_starts(&line, heading) ? memrchr(line.p, ':', line.len) : nullptr;
 
 		if (colon) {
 			path->p = line.p + strlen(heading);

@@ -19,7 +19,7 @@ static struct request *begin_request(const struct feed_watch *w, struct backend 
 {
 	struct request *r = backend_begin(b, type);
 
-	r->to = *w->node ? w->node : NULL;
+	r->to = *w->node ? w->node : nullptr;
 	return r;
 }
 
@@ -30,7 +30,7 @@ static void end_watch(struct feed_watch *w, struct backend *b)
 		request_number(begin_request(w, b, "unwatch"), "watch", w->id);
 		backend_post(b, 0);
 	}
-	*w = (struct feed_watch){ 0 };
+	*w = (struct feed_watch){};
 }
 
 static void send_watch(struct feed *f, struct backend *b)
@@ -64,7 +64,7 @@ void feed_start(struct feed *f, uint64_t index)
 void feed_stop(struct feed *f, struct backend *b)
 {
 	end_watch(&f->watch, b);
-	*f = (struct feed){ 0 };
+	*f = (struct feed){};
 }
 
 /* The watch prefers the leader, which applies an entry first, and which receives the commits of this process. */
@@ -79,7 +79,7 @@ void feed_maintain(struct feed *f, struct backend *b)
 		backend_disconnect(b);
 	}
 	leader_probe(&b->leader, monotonic_ns() + b->timeout_ns);
-	leader = f->refusals || f->silences ? NULL : leader_name(&b->leader);
+	leader = f->refusals || f->silences ? nullptr : leader_name(&b->leader);
 	if (w->has_gap || (leader && strcmp(leader, w->node) != 0))
 		end_watch(w, b);
 	if (!w->id) {

@@ -43,7 +43,7 @@ static void confirm(struct call *c, struct wire_text name, size_t subscriptions)
 /* Appends the `prefix` of a listing of the keys that could have the names of the pattern's channels. */
 static void put_prefix(struct buf *out, struct wire_text pattern)
 {
-	struct buf literal = { 0 };
+	struct buf literal = {};
 
 	pattern_put_text_prefix(&literal, pattern);
 	if (literal.len)

@@ -41,7 +41,7 @@ static struct topic *find_topic(const struct topics *all, enum topic_kind kind, 
 {
 	struct topic **found = tfind(&(struct topic){ .kind = kind, .name = name }, &all->tree, compare_topics);
 
-	return found ? *found : NULL;
+	return found ? *found : nullptr;
 }
 
 static struct topic *add_topic(struct topics *all, enum topic_kind kind, struct wire_text name)
@@ -58,7 +58,7 @@ static struct topic *add_topic(struct topics *all, enum topic_kind kind, struct 
 
 static struct subscription *find_subscription(const struct topic *topic, const struct redis_session *session)
 {
-	struct subscription *s = topic ? LINKED_FIRST(&topic->subscriptions, struct subscription, topic_link) : NULL;
+	struct subscription *s = topic ? LINKED_FIRST(&topic->subscriptions, struct subscription, topic_link) : nullptr;
 
 	while (s && s->session != session)
 		s = LINKED_NEXT(s, topic_link);
@@ -117,7 +117,7 @@ struct wire_text topics_any_name(const struct redis_session *session, enum topic
 {
 	const struct subscription *s = LINKED_FIRST(&session->subscriber.subscriptions[kind], struct subscription, session_link);
 
-	return s ? s->topic->name : (struct wire_text){ 0 };
+	return s ? s->topic->name : (struct wire_text){};
 }
 
 static void clear_notification(struct redis_session *session)

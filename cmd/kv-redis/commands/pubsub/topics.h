@@ -14,7 +14,7 @@ struct redis_session;
 struct subscriber {
 	struct linked_list subscriptions[TOPIC_KINDS];
 	size_t count, bytes;
-	const char *failure;            /* not NULL: it has missed a message, gets no more, and must be disconnected */
+	const char *failure;            /* not nullptr: it has missed a message, gets no more, and must be disconnected */
 	bool is_notified;
 	struct linked_node notified_link;
 };
@@ -35,7 +35,7 @@ struct topics {
 void topics_subscribe(struct topics *, struct redis_session *, enum topic_kind, struct wire_text name, uint64_t index);
 void topics_unsubscribe(struct topics *, struct redis_session *, enum topic_kind, struct wire_text name);
 void topics_unsubscribe_all(struct topics *, struct redis_session *);
-/* Returns the name of one of the session's subscriptions, or p NULL. */
+/* Returns the name of one of the session's subscriptions, or p nullptr. */
 struct wire_text topics_any_name(const struct redis_session *, enum topic_kind);
 /* Call this before the session is released. */
 void topics_remove_session(struct topics *, struct redis_session *);
@@ -44,7 +44,7 @@ size_t topics_count_receivers(const struct topics *, struct wire_text channel);
 /* The batch is [[CHANNEL,PAYLOAD],...].  This is safe during any wait for the store. */
 void topics_deliver(struct topics *, uint64_t index, struct wire_text batch);
 void topics_fail_all(struct topics *, const char *why);
-/* Removes and returns a session that has new output or a failure, or returns NULL. */
+/* Removes and returns a session that has new output or a failure, or returns nullptr. */
 struct redis_session *topics_next_notified(struct topics *);
 
 static inline bool topics_has_notified(const struct topics *all)

@@ -83,7 +83,7 @@ static void format_number(lua_State *lua, int position)
 	lua_replace(lua, position);
 }
 
-/* Returns NULL, or the error. */
+/* Returns nullptr, or the error. */
 static const char *collect_arguments(lua_State *lua)
 {
 	struct resp_arguments *arguments = &script.arguments;
@@ -103,7 +103,7 @@ static const char *collect_arguments(lua_State *lua)
 	}
 	script.call.argv = arguments->at;
 	script.call.argc = (size_t)count;
-	return NULL;
+	return nullptr;
 }
 
 /* Replies with an error, and returns false, unless a script may run the command. */
@@ -322,7 +322,7 @@ void api_open(lua_State *lua)
 	static const luaL_Reg functions[] = {
 		{ "call", api_call }, { "pcall", api_pcall }, { "setresp", api_setresp },
 		{ "status_reply", api_status_reply }, { "error_reply", api_error_reply }, { "sha1hex", api_sha1hex },
-		{ "log", api_log }, { "replicate_commands", api_replicate_commands }, { "set_repl", api_set_repl }, { 0 },
+		{ "log", api_log }, { "replicate_commands", api_replicate_commands }, { "set_repl", api_set_repl }, {},
 	};
 	static const struct { const char *name; int value; } numbers[] = {
 		{ "LOG_DEBUG", LEVEL_DEBUG }, { "LOG_VERBOSE", LEVEL_VERBOSE }, { "LOG_NOTICE", LEVEL_NOTICE },
@@ -332,7 +332,7 @@ void api_open(lua_State *lua)
 	};
 
 	lua_newtable(lua);
-	luaL_register(lua, NULL, functions);
+	luaL_register(lua, nullptr, functions);
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++) {
 		lua_pushinteger(lua, numbers[i].value);
 		lua_setfield(lua, -2, numbers[i].name);

@@ -24,7 +24,7 @@ struct cached_program *cache_find(struct script_cache *cache, const struct diges
 		linked_queue_append(&cache->by_use, &entry->use_link);
 		return entry;
 	}
-	return NULL;
+	return nullptr;
 }
 
 static void evict(struct script_cache *cache, struct cached_program *entry)
@@ -80,7 +80,7 @@ void cache_discard(struct script_cache *cache)
 
 	LINKED_EACH(entry, &cache->drafts, draft_link)
 		entry->draft_generation = 0;
-	cache->drafts = (struct linked_list){ 0 };
+	cache->drafts = (struct linked_list){};
 }
 
 void cache_accept(struct script_cache *cache)

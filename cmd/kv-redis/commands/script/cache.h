@@ -26,12 +26,12 @@ struct script_cache {
 	size_t bytes;
 };
 
-/* Returns NULL if the cache lacks the program.  An entry is valid until the next cache_add. */
+/* Returns nullptr if the cache lacks the program.  An entry is valid until the next cache_add. */
 struct cached_program *cache_find(struct script_cache *, const struct digest *);
 /* Takes the program's image, and evicts the least recently used programs beyond the limit. */
 struct cached_program *cache_add(struct script_cache *, const struct program *);
 
-/* The entry may be NULL.  No program is known in generation 0. */
+/* The entry may be nullptr.  No program is known in generation 0. */
 bool cache_is_known(const struct cached_program *, uint64_t generation);
 void cache_make_known(struct script_cache *, struct cached_program *, uint64_t generation);
 void cache_discard(struct script_cache *);

@@ -81,7 +81,7 @@ static const char *find_line_end(const char *line)
 static const char *push_reply(lua_State *lua, const char *reply)
 {
 	const char *line = reply + 1, *line_end = find_line_end(line), *rest = line_end + strlen("\r\n");
-	long long number = strtoll(line, NULL, 10);
+	long long number = strtoll(line, nullptr, 10);
 
 	luaL_checkstack(lua, SLOTS_PER_LEVEL, "reply");
 	if (number < 0 && (*reply == '$' || *reply == '*')) {

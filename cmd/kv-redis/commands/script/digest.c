@@ -8,7 +8,7 @@ struct digest digest_of(struct wire_text text)
 {
 	enum { DIGITS_PER_WORD = 8 };
 	uint32_t words[SHA1_WORDS];
-	struct digest digest = { 0 };
+	struct digest digest = {};
 
 	sha1(text.p, text.len, words);
 	for (size_t i = 0; i < DIGEST_DIGITS; i++) {
@@ -21,7 +21,7 @@ struct digest digest_of(struct wire_text text)
 
 bool digest_parse(struct wire_text text, struct digest *digest)
 {
-	*digest = (struct digest){ 0 };
+	*digest = (struct digest){};
 	if (text.len != DIGEST_DIGITS)
 		return false;
 	for (size_t i = 0; i < DIGEST_DIGITS; i++) {

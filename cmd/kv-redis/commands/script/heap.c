@@ -37,7 +37,7 @@ static void free_blocks(void)
 		next = LINKED_NEXT(h, link);
 		free(h);
 	}
-	heap.blocks = (struct linked_list){ 0 };
+	heap.blocks = (struct linked_list){};
 	if (heap.peak_block_bytes > KEPT_BYTES)
 		allocator_trim();
 	heap.block_bytes = heap.peak_block_bytes = 0;
@@ -45,7 +45,7 @@ static void free_blocks(void)
 
 static void map_region(void)
 {
-	heap.region = mmap(NULL, REGION_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	heap.region = mmap(nullptr, REGION_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 	if (heap.region == MAP_FAILED)
 		die_of_memory(REGION_BYTES);
 }
@@ -105,7 +105,7 @@ static void *allocate_block(size_t bytes)
 	struct header *h = malloc(sizeof(*h) + bytes);
 
 	if (!h)
-		return NULL;
+		return nullptr;
 	linked_list_prepend(&heap.blocks, &h->link);
 	heap.block_bytes += bytes + BLOCK_OVERHEAD_BYTES;
 	heap.peak_block_bytes = later(heap.peak_block_bytes, heap.block_bytes);
@@ -136,12 +136,12 @@ void *heap_resize(void *block, size_t old_bytes, size_t new_bytes)
 
 	if (!new_bytes) {
 		free_block(block, old_bytes);
-		return NULL;
+		return nullptr;
 	}
 	if (new_bytes <= old_bytes && is_in_region(block))
 		return block;
 	if (!has_room(new_bytes) || !is_allowed(new_bytes))
-		return NULL;
+		return nullptr;
 	moved = heap.mode == HEAP_BUILD ? allocate_in_region(new_bytes) : allocate_block(new_bytes);
 	if (moved && block) {
 		memcpy(moved, block, earlier(old_bytes, new_bytes));

@@ -18,12 +18,12 @@ struct heap_image {
 
 enum heap_mode { HEAP_BUILD, HEAP_RUN };
 
-/* Replaces all blocks with those of the image, or with none if it is NULL. */
+/* Replaces all blocks with those of the image, or with none if it is nullptr. */
 void heap_reset(const struct heap_image *, enum heap_mode);
 /* Requires HEAP_BUILD.  The caller frees the image. */
 struct heap_image *heap_save(void);
 
-/* Works as lua_Alloc does.  Returns NULL beyond REDIS_SCRIPT_MEMORY_BYTES_MAX, or beyond the allowance. */
+/* Works as lua_Alloc does.  Returns nullptr beyond REDIS_SCRIPT_MEMORY_BYTES_MAX, or beyond the allowance. */
 void *heap_resize(void *block, size_t old_bytes, size_t new_bytes);
 
 #endif

@@ -7,8 +7,8 @@
 #include <math.h>
 #include <string.h>
 
-#define NAMES(...) (const char *const[]){ __VA_ARGS__, NULL }
-#define FUNCTIONS(...) (const luaL_Reg[]){ __VA_ARGS__, { 0 } }
+#define NAMES(...) (const char *const[]){ __VA_ARGS__, nullptr }
+#define FUNCTIONS(...) (const luaL_Reg[]){ __VA_ARGS__, {} }
 
 /* The matcher recurses once for each quantifier and parenthesis. */
 enum { PATTERN_DEPTH_MAX = 1000 };
@@ -172,7 +172,7 @@ void library_open(lua_State *lua)
 			       { "match", guard_pattern }));
 	missing_watch(lua);
 	open_library(lua, luaopen_table,
-		     NAMES("concat", "foreach", "foreachi", "getn", "insert", "maxn", "remove", "sort"), FUNCTIONS({ 0 }));
+		     NAMES("concat", "foreach", "foreachi", "getn", "insert", "maxn", "remove", "sort"), FUNCTIONS({}));
 	open_library(lua, luaopen_math,
 		     NAMES("abs", "acos", "asin", "atan", "atan2", "ceil", "cos", "cosh", "deg", "exp", "floor", "fmod", "frexp",
 			   "huge", "ldexp", "log", "log10", "max", "min", "mod", "modf", "pi", "pow", "rad", "random",
@@ -181,6 +181,6 @@ void library_open(lua_State *lua)
 	lua_pop(lua, 4);
 
 	lua_newtable(lua);
-	luaL_register(lua, NULL, FUNCTIONS({ "__index", missing_global }, { "__newindex", refuse_new_global }));
+	luaL_register(lua, nullptr, FUNCTIONS({ "__index", missing_global }, { "__newindex", refuse_new_global }));
 	lua_setmetatable(lua, LUA_GLOBALSINDEX);
 }

@@ -9,10 +9,10 @@
 #define LAST_LOOKUP "last lookup"       /* the last name that a watched table has lacked, whether or not Redis has it */
 
 static const char *const globals[] = {
-	"bit", "cjson", "cmsgpack", "coroutine", "getfenv", "load", "loadstring", "newproxy", "setfenv", "struct", NULL,
+	"bit", "cjson", "cmsgpack", "coroutine", "getfenv", "load", "loadstring", "newproxy", "setfenv", "struct", nullptr,
 };
 
-static const char *const functions[] = { "acl_check_cmd", "breakpoint", "debug", "dump", "gfind", NULL };
+static const char *const functions[] = { "acl_check_cmd", "breakpoint", "debug", "dump", "gfind", nullptr };
 
 static bool is_among(const char *const *names, const char *name)
 {
@@ -45,12 +45,12 @@ static const char *push_registered(lua_State *lua, const char *field)
 	return lua_tostring(lua, -1);
 }
 
-/* Returns the name by which the script calls nil, or NULL.  Lua's errors omit the hidden variable of a for loop. */
+/* Returns the name by which the script calls nil, or nullptr.  Lua's errors omit the hidden variable of a for loop. */
 static const char *find_callee(lua_State *lua, lua_Debug *callee)
 {
 	if (!lua_getstack(lua, 0, callee) || !lua_getinfo(lua, "n", callee) || !callee->name)
-		return NULL;
-	return strcmp(callee->name, "(for generator)") ? callee->name : NULL;
+		return nullptr;
+	return strcmp(callee->name, "(for generator)") ? callee->name : nullptr;
 }
 
 /* Without an argument, the other functions fail in Redis too. */
@@ -91,7 +91,7 @@ static void set_metamethod(lua_State *lua, const char *event, lua_CFunction func
 
 static int look_up(lua_State *lua)
 {
-	const char *name = lua_type(lua, 2) == LUA_TSTRING ? lua_tostring(lua, 2) : NULL;
+	const char *name = lua_type(lua, 2) == LUA_TSTRING ? lua_tostring(lua, 2) : nullptr;
 
 	if (!name)
 		return 0;

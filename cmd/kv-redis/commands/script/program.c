@@ -44,7 +44,7 @@ static int locate_error(lua_State *lua)
 {
 	for (int level = 1; level <= 2; level++) {
 		if (!lua_getstack(lua, level, &error_place) || !lua_getinfo(lua, "Sl", &error_place))
-			error_place.source = NULL;
+			error_place.source = nullptr;
 		else if (strcmp(error_place.what, "C"))
 			break;
 	}
@@ -82,7 +82,7 @@ struct compilation {
 
 static void open_libraries(void)
 {
-	state = lua_newstate(sandbox_allocate, NULL);
+	state = lua_newstate(sandbox_allocate, nullptr);
 	lua_gc(state, LUA_GCSTOP, 0);
 	library_open(state);
 	api_open(state);
@@ -156,7 +156,7 @@ static void execute(void *argument)
 	api_begin(c, !(c->command->flags & CALL_WRITES) || e->program->access == PROGRAM_NO_WRITES);
 	set_array("KEYS", c->argv + CALL_SCRIPT_FIRST_KEY, keys);
 	set_array("ARGV", c->argv + first_argument, c->argc - first_argument);
-	error_place.source = NULL;
+	error_place.source = nullptr;
 	/* The copy on the stack keeps the name of the source, to which `error_place` points. */
 	lua_pushvalue(state, SCRIPT_FUNCTION);
 	has_failed = lua_pcall(state, 0, 1, ERROR_HANDLER);
@@ -180,7 +180,7 @@ void program_run(const struct program *program, struct call *c, uint64_t seed)
 	run_limited(c, execute, &(struct execution){ program, c });
 	c->view->copies_values = false;
 	api_end();
-	heap_reset(NULL, HEAP_RUN);
+	heap_reset(nullptr, HEAP_RUN);
 	if (c->view->misses > misses)
 		progress_note_miss(&c->scripts->progress, !misses);
 }

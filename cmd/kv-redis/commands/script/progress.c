@@ -41,7 +41,7 @@ void progress_begin_run(struct script_progress *p, struct run_conditions run)
 	p->run = run;
 	p->scripts = p->ticks = 0;
 	p->has_missed = false;
-	p->abort = NULL;
+	p->abort = nullptr;
 	p->log.len = 0;
 }
 

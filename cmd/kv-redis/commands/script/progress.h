@@ -20,7 +20,7 @@ enum { PROGRESS_TENTATIVE_TICKS = 5 };
 struct run_conditions {
 	bool follows_misses;
 	bool is_stale;                  /* its fetch was; an abort then only repeats the run */
-	const char *growth_error;       /* if not NULL, a script that stores a value is aborted with it */
+	const char *growth_error;       /* if not nullptr, a script that stores a value is aborted with it */
 };
 
 /* All zero is the state before the first round. */

@@ -27,7 +27,7 @@ static bool has_written(void)
 	return script.call->view->writes != script.earlier_writes;
 }
 
-__attribute__((noreturn))
+[[noreturn]]
 static void stop(const char *reason)
 {
 	static char error[sizeof(SANDBOX_ERROR) + CALL_ERROR_BYTES];

@@ -103,8 +103,8 @@ static void start_timer(void)
 
 	sigemptyset(&timer_signal);
 	sigaddset(&timer_signal, SIGPROF);
-	if (sigaction(SIGPROF, &action, NULL) || sigprocmask(SIG_UNBLOCK, &timer_signal, NULL) ||
-	    setitimer(ITIMER_PROF, &(struct itimerval){ .it_interval = tick, .it_value = tick }, NULL))
+	if (sigaction(SIGPROF, &action, nullptr) || sigprocmask(SIG_UNBLOCK, &timer_signal, nullptr) ||
+	    setitimer(ITIMER_PROF, &(struct itimerval){ .it_interval = tick, .it_value = tick }, nullptr))
 		die(EXIT_SYSTEM, "cannot start the CPU timer for scripts: %s", strerror(errno));
 }
 
@@ -116,7 +116,7 @@ const char *sandbox_run(void (*function)(void *), void *argument, unsigned ticks
 		start_timer();
 	has_timer = true;
 	is_running = true;
-	stop_error = NULL;
+	stop_error = nullptr;
 	ticks = 0;
 	ticks_limit = (sig_atomic_t)ticks_max;
 	if (!sigsetjmp(exit_point, 0)) {

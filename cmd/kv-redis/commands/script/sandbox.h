@@ -18,7 +18,7 @@
 /* CPU time is counted in ticks. */
 enum { SANDBOX_TICK_MS = 10 };
 
-/* Returns NULL if the function has returned, or else the error that stopped it.  Adds the time used to *ticks_used. */
+/* Returns nullptr if the function has returned, or else the error that stopped it.  Adds the time used to *ticks_used. */
 const char *sandbox_run(void (*function)(void *), void *argument, unsigned ticks_max, unsigned *ticks_used);
 /* The time that the current run has used, or 0 outside a run. */
 unsigned sandbox_ticks(void);
@@ -37,9 +37,9 @@ void sandbox_check_time(void);
 /* Lowers the remaining time to at most this. */
 void sandbox_shorten(unsigned ticks);
 /* The text is a Redis error, and must outlast the round. */
-__attribute__((noreturn))
+[[noreturn]]
 void sandbox_stop(const char *error);
-__attribute__((noreturn))
+[[noreturn]]
 void sandbox_stop_for_memory(void);
 
 #endif

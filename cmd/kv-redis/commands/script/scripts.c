@@ -67,7 +67,7 @@ static uint64_t read_generation(struct call *c)
 
 /* --- EVAL and EVALSHA --- */
 
-/* Returns the compiled script, or NULL after an error reply. */
+/* Returns the compiled script, or nullptr after an error reply. */
 static struct cached_program *compile(struct call *c, const struct digest *digest, struct wire_text source)
 {
 	struct cached_program *cached = cache_find(&c->scripts->cache, digest);
@@ -135,8 +135,8 @@ void redis_eval(struct call *c)
 void redis_evalsha(struct call *c)
 {
 	uint64_t seed = progress_begin_script(&c->scripts->progress), generation;
-	struct cached_program *cached = NULL;
-	struct wire_text source = { 0 };
+	struct cached_program *cached = nullptr;
+	struct wire_text source = {};
 	struct digest digest;
 	bool is_digest, is_known;
 

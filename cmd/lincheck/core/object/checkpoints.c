@@ -32,10 +32,10 @@ bool object_checkpoint(struct object_search *s)
 	return true;
 }
 
-/* The latest checkpoint that lies far enough back or at the start, or NULL. */
+/* The latest checkpoint that lies far enough back or at the start, or nullptr. */
 static const struct search_checkpoint *choose(const struct object_search *s)
 {
-	const struct search_checkpoint *all = s->frame.checkpoints, *best = NULL;
+	const struct search_checkpoint *all = s->frame.checkpoints, *best = nullptr;
 	uint32_t back = UINT32_C(1) << 2 * s->retries;
 
 	for (const struct search_checkpoint *c = all; c < all + SEARCH_CHECKPOINTS; c++)

@@ -46,7 +46,7 @@ bool object_configs_add(const struct object_search *s, struct search_set *set, c
 {
 	static const struct search_rule rule = { .hash = hash, .covers = covers };
 
-	return search_set_add(set, &rule, s, config, NULL);
+	return search_set_add(set, &rule, s, config, nullptr);
 }
 
 uint64_t object_score(const void *search, const uint64_t *config)

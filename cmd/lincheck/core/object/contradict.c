@@ -112,7 +112,7 @@ void object_contradict_release(struct object_contradict *c)
 {
 	memory_release(&c->widening.search.frame.memory);
 	memory_release(&c->memory);
-	*c = (struct object_contradict){ 0 };
+	*c = (struct object_contradict){};
 }
 
 /* --- Probes --- */
@@ -180,7 +180,7 @@ static bool choose(struct object_contradict *c)
 
 static bool begin(struct object_contradict *c)
 {
-	static const struct object_options any = { 0 };
+	static const struct object_options any = {};
 
 	if (!choose(c) || !gather(c) ||
 	    !object_widening_init(&c->widening, c->probed, c->probed_count, c->model, c->budget, &any))

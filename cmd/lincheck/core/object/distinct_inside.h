@@ -9,7 +9,7 @@
 #define DISTINCT_NONE INDEX_NONE
 
 /* Calls sort_by_key with scratch space from the memory.  False: no memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 static inline bool distinct_sort(struct memory *m, const void *keys, size_t stride, uint32_t *items, uint32_t count)
 {
 	uint32_t *spare;
@@ -71,11 +71,11 @@ void distinct_spans_blame(struct distinct_spans *, uint32_t span);
 /* --- distinct_result.c --- */
 
 /* Allocates room for this many operations in a result.  False: no memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool distinct_result_new(struct distinct_result *, struct memory *, uint32_t room);
 /*
  * Ends a check: releases the memory, and hands the result to the caller.  After NO the result lists the operations
- * marked in `blamed`, unless that is NULL.  Returns the verdict, or NO_MEMORY.
+ * marked in `blamed`, unless that is nullptr.  Returns the verdict, or NO_MEMORY.
  */
 enum distinct_verdict distinct_finish(enum distinct_verdict, const struct distinct_op *, uint32_t count,
 				      const bool *blamed, struct memory *, struct distinct_result *);

@@ -310,7 +310,7 @@ enum distinct_verdict distinct_log(const struct distinct_op *ops, uint32_t count
 	struct log l = { .ops = ops, .count = count, .memory = { .max = o->memory_max }, .considered = count };
 	enum distinct_verdict verdict = begin(&l);
 
-	*r = (struct distinct_result){ 0 };
+	*r = (struct distinct_result){};
 	if (verdict == DISTINCT_YES && !fits(&l)) {
 		blame(&l);
 		verdict = DISTINCT_NO;

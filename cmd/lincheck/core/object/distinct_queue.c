@@ -188,7 +188,7 @@ enum distinct_verdict distinct_queue(const struct distinct_op *ops, uint32_t cou
 	struct distinct_spans all;
 	enum distinct_verdict verdict = distinct_spans_init(&all, ops, count, o->memory_max);
 
-	*r = (struct distinct_result){ 0 };
+	*r = (struct distinct_result){};
 	if (verdict == DISTINCT_YES)
 		verdict = share_out(&all) ? distinct_spans_place_empties(&all) : DISTINCT_NO_MEMORY;
 	if (verdict == DISTINCT_YES)

@@ -29,7 +29,7 @@ enum distinct_verdict distinct_finish(enum distinct_verdict verdict, const struc
 		verdict = DISTINCT_NO_MEMORY;
 	if (verdict == DISTINCT_NO_MEMORY)
 		distinct_release(r);
-	r->memory.parent = NULL;
+	r->memory.parent = nullptr;
 	r->bytes_max = m->peak > r->bytes_max ? m->peak : r->bytes_max;
 	memory_release(m);
 	return verdict;

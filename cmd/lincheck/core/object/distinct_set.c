@@ -60,7 +60,7 @@ static enum distinct_verdict blame(struct set *s, uint32_t a, uint32_t b, uint32
 static enum distinct_verdict match_take(struct set *s, const struct numbering *names, uint32_t i)
 {
 	uint32_t at = numbering_find(names, s->ops[i].value);
-	struct item *item = at == DISTINCT_NONE ? NULL : &s->items[at];
+	struct item *item = at == DISTINCT_NONE ? nullptr : &s->items[at];
 
 	if (!item || item->take != DISTINCT_NONE || distinct_to(&s->ops[item->put]) >= s->ops[i].called)
 		return DISTINCT_NOT;
@@ -92,7 +92,7 @@ static enum distinct_verdict match_read(struct set *s, const struct numbering *n
 
 static enum distinct_verdict match(struct set *s)
 {
-	struct numbering names = { 0 };
+	struct numbering names = {};
 	enum distinct_verdict verdict = DISTINCT_YES;
 
 	for (uint32_t i = 0; i < s->count; i++) {
@@ -435,7 +435,7 @@ enum distinct_verdict distinct_set(const struct distinct_op *ops, uint32_t count
 	struct set s = { .ops = ops, .count = count, .memory = { .max = o->memory_max } };
 	enum distinct_verdict verdict;
 
-	*r = (struct distinct_result){ 0 };
+	*r = (struct distinct_result){};
 	verdict = decide(&s, o, r);
 	return distinct_finish(verdict, ops, count, s.blamed, &s.memory, r);
 }

@@ -31,7 +31,7 @@ void distinct_spans_blame(struct distinct_spans *all, uint32_t span)
 static enum distinct_verdict match_take(struct distinct_spans *all, const struct numbering *names, uint32_t i)
 {
 	uint32_t at = numbering_find(names, all->ops[i].value);
-	struct distinct_span *s = at == DISTINCT_NONE ? NULL : &all->span[at];
+	struct distinct_span *s = at == DISTINCT_NONE ? nullptr : &all->span[at];
 
 	if (s && s->take == DISTINCT_NONE && distinct_to(&all->ops[i]) >= s->put_from) {
 		s->take = i;
@@ -49,7 +49,7 @@ static enum distinct_verdict match_take(struct distinct_spans *all, const struct
 
 static enum distinct_verdict match(struct distinct_spans *all)
 {
-	struct numbering names = { 0 };
+	struct numbering names = {};
 	enum distinct_verdict verdict = DISTINCT_YES;
 
 	for (uint32_t i = 0; i < all->ops_count; i++) {

@@ -323,10 +323,10 @@ static enum distinct_verdict decide(struct stack *s)
 enum distinct_verdict distinct_stack(const struct distinct_op *ops, uint32_t count, const struct distinct_options *o,
 				     struct distinct_result *r)
 {
-	struct stack s = { 0 };
+	struct stack s = {};
 	enum distinct_verdict verdict = distinct_spans_init(&s.all, ops, count, o->memory_max);
 
-	*r = (struct distinct_result){ 0 };
+	*r = (struct distinct_result){};
 	if (verdict == DISTINCT_YES) {
 		verdict = decide(&s);
 		/* Pops of unknown outcome were ignored, and they may have removed the obstacle. */

@@ -82,7 +82,7 @@ struct object_search {
 };
 
 /* Frees the previous search, if any.  False: no memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool object_search_init(struct object_search *, const struct object_op *, uint32_t count, const struct object_model *,
 			struct object_budget *, const struct object_aim *);
 /* Returns NO if no configuration survives the return of `op`. */
@@ -91,7 +91,7 @@ enum object_verdict object_search_run(struct object_search *, uint64_t *steps);
 /* --- configs.c --- */
 
 /* As search_set_add; false: no memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool object_configs_add(const struct object_search *, struct search_set *, const uint64_t *config);
 /* The search_score of a configuration; the context is its search. */
 uint64_t object_score(const void *search, const uint64_t *config);
@@ -99,7 +99,7 @@ uint64_t object_score(const void *search, const uint64_t *config);
 /* --- checkpoints.c --- */
 
 /* Saves the checkpoints that are due after a return; false: no memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool object_checkpoint(struct object_search *);
 /* For a search that is stuck.  AGAIN: it has gone back; NO: it has no retry left; NO_MEMORY. */
 enum object_verdict object_retry(struct object_search *);
@@ -107,13 +107,13 @@ enum object_verdict object_retry(struct object_search *);
 /* --- expand.c --- */
 
 /* Applies each pending observing operation that matches the state.  False: the model is stuck, or no memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool object_settle(struct object_search *, uint64_t *config, uint64_t *steps);
 /* Adds the successors of a configuration in `mid` for the current return.  False: no memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool object_expand(struct object_search *, uint32_t mid, uint64_t *steps);
 /* Passes the configuration on to the next return.  False: no memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool object_pass_on(struct object_search *, uint64_t *config);
 
 /* --- widen.c: a narrow search, and wider ones until an order is found --- */
@@ -125,7 +125,7 @@ struct object_widening {
 	uint64_t configurations_max;
 };
 
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool object_widening_init(struct object_widening *, const struct object_op *, uint32_t count, const struct object_model *,
 			  struct object_budget *, const struct object_options *);
 /* Also returns AGAIN after a narrow search has failed. */
@@ -160,7 +160,7 @@ struct object_contradict {
 };
 
 /* Unless `known`, the run may return OBJECT_YES: no contradiction was found. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool object_contradict_init(struct object_contradict *, const struct object_op *, uint32_t count, uint32_t culprit,
 			    const struct object_model *, struct object_budget *, bool known);
 void object_contradict_release(struct object_contradict *);

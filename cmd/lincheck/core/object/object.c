@@ -25,12 +25,12 @@ struct object *object_new(const struct object_op *ops, uint32_t count, const str
 
 	assert(count <= OBJECT_OPS_MAX);
 	if (!MEMORY_NEW(&budget.memory, o, 1))
-		return NULL;
+		return nullptr;
 	*o = (struct object){ .budget = budget, .ops = ops, .count = count, .model = model, .verdict = OBJECT_AGAIN };
 	if (object_widening_init(&o->widening, ops, count, model, &o->budget, options))
 		return o;
 	object_free(o);
-	return NULL;
+	return nullptr;
 }
 
 void object_free(struct object *o)
@@ -76,7 +76,7 @@ static enum object_verdict refute(struct object *o, uint64_t *steps)
 	if (verdict == OBJECT_AGAIN)
 		return o->contradict.known ? OBJECT_NO : OBJECT_AGAIN;
 	object_contradict_release(&o->contradict);
-	if (verdict != OBJECT_YES || !o->model->focus(o->model->self, NULL, 0))
+	if (verdict != OBJECT_YES || !o->model->focus(o->model->self, nullptr, 0))
 		return OBJECT_NO_MEMORY;
 	o->doing = SEARCHING;
 	return OBJECT_AGAIN;

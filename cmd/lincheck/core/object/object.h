@@ -76,7 +76,7 @@ struct object_model {
 	/*
 	 * Optional, for an object with parts, such as the elements of a set or a queue.  Removing all operations on
 	 * some parts must leave a history of the same object, if operations on the whole ignore those parts.  Restricts
-	 * the model, including `initial`, to these parts (NULL: all).  False: no memory.
+	 * the model, including `initial`, to these parts (nullptr: all).  False: no memory.
 	 */
 	bool (*focus)(void *self, const uint32_t *parts, uint32_t count);
 };
@@ -95,7 +95,7 @@ enum object_verdict {
 
 struct object;
 
-/* Returns NULL if there is not enough memory to start.  The operations must be in call order. */
+/* Returns nullptr if there is not enough memory to start.  The operations must be in call order. */
 struct object *object_new(const struct object_op *, uint32_t count, const struct object_model *, const struct object_options *);
 void object_free(struct object *);
 

@@ -54,7 +54,7 @@ struct repeated_config *repeated_draft(struct repeated *s, struct search_set *se
 struct repeated_config *repeated_keep(struct repeated *s, struct search_set *set)
 {
 	static const struct search_rule rule = { .hash = hash, .covers = covers, .never_drops = true };
-	uint64_t *draft = search_set_at(set, set->count), *kept = search_set_add(set, &rule, s, draft, NULL);
+	uint64_t *draft = search_set_at(set, set->count), *kept = search_set_add(set, &rule, s, draft, nullptr);
 
 	if (!kept)
 		s->cut = true;
@@ -83,7 +83,7 @@ static void swap_sets(struct repeated *s)
  */
 static void turn_over(struct repeated *s)
 {
-	if (!search_set_narrow(&s->next, s->width, cost, NULL)) {
+	if (!search_set_narrow(&s->next, s->width, cost, nullptr)) {
 		swap_sets(s);
 		return;
 	}
@@ -407,7 +407,7 @@ enum distinct_verdict repeated_decide(const struct repeated_kind *kind, const st
 			      .stop = o->stop, .stop_self = o->stop_self };
 	enum distinct_verdict verdict = DISTINCT_NOT;
 
-	*r = (struct distinct_result){ 0 };
+	*r = (struct distinct_result){};
 	if (!prepare(&s))
 		verdict = DISTINCT_NO_MEMORY;
 	for (size_t i = 0; i < sizeof(widths) / sizeof(*widths) && verdict == DISTINCT_NOT && begin(&s, widths[i]); i++) {
@@ -423,5 +423,5 @@ enum distinct_verdict repeated_decide(const struct repeated_kind *kind, const st
 		if (!s.cut)
 			verdict = blame(&s, stuck, r);
 	}
-	return distinct_finish(verdict, ops, count, NULL, &s.memory, r);
+	return distinct_finish(verdict, ops, count, nullptr, &s.memory, r);
 }

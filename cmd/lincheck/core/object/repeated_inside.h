@@ -91,11 +91,11 @@ static inline struct repeated_config *repeated_at(const struct search_set *set, 
 }
 
 /* Empties a set, and makes room for the current width, so that its configurations never move.  False: no memory. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool repeated_set_init(struct repeated *, struct search_set *);
 /* Copies a configuration to the end of the set, as a draft to change and pass to repeated_keep. */
 struct repeated_config *repeated_draft(struct repeated *, struct search_set *, const struct repeated_config *);
-/* Adds the draft unless another configuration covers it.  Returns the one in the set, or NULL if there is no room. */
+/* Adds the draft unless another configuration covers it.  Returns the one in the set, or nullptr if there is no room. */
 struct repeated_config *repeated_keep(struct repeated *, struct search_set *);
 
 /* --- Changes of a configuration --- */

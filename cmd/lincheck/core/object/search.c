@@ -33,7 +33,7 @@ static bool is_pooled(const struct object_op *op)
 /* Returns the most operations in flight at once; 0: no memory. */
 static uint32_t most_under_way(struct object_search *s)
 {
-	uint64_t *returns = NULL;
+	uint64_t *returns = nullptr;
 	uint32_t count = 0, room = 0, most = 1;
 
 	for (uint32_t i = 0; i < s->count; i++) {
@@ -226,7 +226,7 @@ static enum object_verdict switch_sets(struct object_search *s)
 	bits_drop(s->busy, s->slot);
 	bits_drop(s->sees, s->slot);
 	f->returns++;
-	return search_trail_sweep(f, NULL) && tell_model(s) && object_checkpoint(s) ? OBJECT_AGAIN : OBJECT_NO_MEMORY;
+	return search_trail_sweep(f, nullptr) && tell_model(s) && object_checkpoint(s) ? OBJECT_AGAIN : OBJECT_NO_MEMORY;
 }
 
 /* True if a narrow search has enough configurations for this return, or has tried too many. */

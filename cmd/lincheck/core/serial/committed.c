@@ -14,7 +14,7 @@
 bool committed_failure(struct serial *s, uint32_t key_number, uint32_t value)
 {
 	uint32_t key = numbering_find(&s->key_index, key_number);
-	struct value *v = key == NONE ? NULL : value_add(s, key, value);
+	struct value *v = key == NONE ? nullptr : value_add(s, key, value);
 
 	if (!v)
 		return key == NONE;
@@ -189,7 +189,7 @@ static void find_waiting(struct serial *s, const struct commits *c)
 bool committed_order(struct serial *s)
 {
 	struct memory *m = &s->scratch;
-	struct commits c = { 0 };
+	struct commits c = {};
 
 	if (!MEMORY_NEW(m, c.needs, s->graph.nodes) || !MEMORY_NEW(m, c.queue, s->graph.nodes) ||
 	    !MEMORY_NEW(m, c.next, s->read_count) || !MEMORY_NEW(m, c.of_value, s->value_count) ||

@@ -203,7 +203,7 @@ bool interleave_look(struct serial *s, uint32_t from, uint32_t to, bool *more)
 {
 	struct solver *v = &s->solver;
 	uint32_t before = v->choice_count;
-	struct pairs pairs = { 0 };
+	struct pairs pairs = {};
 	bool done = true;
 
 	*more = false;

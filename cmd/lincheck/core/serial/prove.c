@@ -147,7 +147,7 @@ static bool add_versions(struct proof *p, uint32_t key)
 static bool holds(struct proof *p)
 {
 	const struct serial *s = p->part;
-	struct links g = { 0 };
+	struct links g = {};
 
 	for (uint32_t a = 0; a < p->versions; a++) {
 		link_all(p, &g, WR, BIT(p->version[a].write->txn), p->version[a].seen_by);

@@ -33,13 +33,13 @@ struct snapshot {
 	uint32_t longest_room, place_room;
 };
 
-/* Returns the transaction's first write of the key before `end`, or NULL. */
+/* Returns the transaction's first write of the key before `end`, or nullptr. */
 static const struct serial_micro *find_write(const struct serial_txn *t, uint32_t key, const struct serial_micro *end)
 {
 	for (const struct serial_micro *m = t->micro; m < end; m++)
 		if (serial_is_write(m) && m->key == key)
 			return m;
-	return NULL;
+	return nullptr;
 }
 
 static bool is_of_others(const struct serial_txn *t, const struct serial_micro *m)
@@ -223,7 +223,7 @@ static struct serial_step translate_step(const struct snapshot *p, struct serial
 	return step;
 }
 
-/* Returns a's write of a key that both transactions write, preferably the key `named`; or NULL. */
+/* Returns a's write of a key that both transactions write, preferably the key `named`; or nullptr. */
 static const struct serial_micro *find_common(const struct serial_txn *a, const struct serial_txn *b, uint32_t named)
 {
 	const struct serial_micro *found = find_write(a, named, a->micro + a->count);
@@ -233,7 +233,7 @@ static const struct serial_micro *find_common(const struct serial_txn *a, const 
 	for (const struct serial_micro *m = a->micro; m < a->micro + a->count; m++)
 		if (serial_is_write(m) && find_write(b, m->key, b->micro + b->count))
 			return m;
-	return NULL;
+	return nullptr;
 }
 
 /* Makes the cycle of two writers of one key, where `first` missed a write of `other` and so overlapped it. */

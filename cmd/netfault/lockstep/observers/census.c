@@ -49,7 +49,7 @@ void census_faults(struct census *c, const struct fault_out *applied)
 	struct stat st;
 
 	c->restarts = 0;
-	c->last_restart = NULL;
+	c->last_restart = nullptr;
 	if (!c->account)
 		return;
 	for (size_t i = 0; i < applied->count; i++)
@@ -65,7 +65,7 @@ static uint64_t find_number(struct wire_text header, const char *key)
 {
 	const char *found = memmem(header.p, header.len, key, strlen(key));
 
-	return found ? strtoull(found + strlen(key), NULL, 10) : 0;
+	return found ? strtoull(found + strlen(key), nullptr, 10) : 0;
 }
 
 /* Returns the place for the adapter that owns a port of a client host. */

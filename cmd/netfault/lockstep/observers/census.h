@@ -11,7 +11,7 @@
 
 struct census {
 	const struct processes *all;
-	struct account *account;        /* NULL: this run is not measured */
+	struct account *account;        /* nullptr: this run is not measured */
 	const char *history;            /* the path */
 	bool *exchanged_data;           /* by node: with another node */
 	uint64_t restarts;              /* the orders of census_restart that the account lacks */

@@ -6,10 +6,10 @@
 
 enum { WARNINGS_MAX = 10, PAGE_BYTES = 4096 };
 
-/* Returns NULL unless the process is a node on a host. */
+/* Returns nullptr unless the process is a node on a host. */
 static struct host_calls *calls_of(const struct crash_points *points, const struct process *p)
 {
-	return points->calls && p->end->role == ROUTER_NODE ? &points->calls[p->index] : NULL;
+	return points->calls && p->end->role == ROUTER_NODE ? &points->calls[p->index] : nullptr;
 }
 
 /* --- The start and the end of a run --- */
@@ -46,7 +46,7 @@ void crash_points_open(struct crash_points *points, struct disks *disks, struct 
 	aim_open(&points->aim, points->nodes, o->virtual_time.ready);
 	for (size_t i = 0; i < count; i++)
 		if (orders[i].trigger.call && orders[i].kind != FAULT_ORDER_STALL)
-			add_trigger(points, &orders[i], o->faults.replayed ? NULL : &o->faults.place[i]);
+			add_trigger(points, &orders[i], o->faults.replayed ? nullptr : &o->faults.place[i]);
 }
 
 static void warn_of_trigger(struct crash_points *points, const struct triggers *all, const struct trigger *t)
@@ -119,7 +119,7 @@ static void aim_at(struct crash_points *points, const struct process *p, const s
 		return;
 	if (!plan_mentions(&o, p->end->name) && points->nodes > 1)
 		snprintf(o.trigger.host, sizeof(o.trigger.host), "%s", p->end->name);
-	add_trigger(points, &o, NULL);
+	add_trigger(points, &o, nullptr);
 	fault_order_release(&o);
 }
 
@@ -158,7 +158,7 @@ struct call_verdict crash_points_judge(struct crash_points *points, const struct
 {
 	const uint64_t now_ns = later(clock_when(&p->time.clock, report->now_ns), points->run->now_ns);
 	const struct file_use *flush = calls_find_flush(calls_of(points, p), report->id);
-	struct call_verdict verdict = { 0 };
+	struct call_verdict verdict = {};
 
 	if (report->moment == FAULT_BEFORE) {
 		begin_call(points, p, report, now_ns - points->faults->origin_ns, &verdict);

@@ -20,7 +20,7 @@ struct crash_points {
 	struct census *census;
 	size_t nodes;
 	bool *is_stopped;               /* by process: at a call, until the run has reached its time */
-	struct host_calls *calls;       /* by node; NULL without --hosts */
+	struct host_calls *calls;       /* by node; nullptr without --hosts */
 	struct triggers triggers;
 	struct point_kinds kinds;
 	struct aim aim;

@@ -27,7 +27,7 @@ static void handle_notice(struct disks *disks, const char *line)
 	if (*rest == NOTICE_STARTED)
 		all->process[number].unconfirmed = false;
 	else if (*rest == NOTICE_DISK_ERROR)
-		disk_note_error(&disks->disk[number], strtoull(rest + 1, NULL, 10));
+		disk_note_error(&disks->disk[number], strtoull(rest + 1, nullptr, 10));
 	else if (*rest == NOTICE_REFUSED)
 		blame_refusal(all->process[number].end->name, rest + 1);
 	else if (*rest == NOTICE_FAILED)
@@ -38,7 +38,7 @@ static void handle_notice(struct disks *disks, const char *line)
 
 void notices_read(struct disks *disks)
 {
-	struct buf lines = { 0 };
+	struct buf lines = {};
 	ssize_t got;
 
 	while ((got = read(processes_notice_fd(), buf_room(&lines, PIPE_BUF), PIPE_BUF)) > 0)

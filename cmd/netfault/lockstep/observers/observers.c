@@ -25,7 +25,7 @@ void observers_close(struct observers *o)
 void observers_started(struct observers *o, const struct process *p)
 {
 	assert(!o->points.is_stopped[p->index]);
-	o->spins.spin[p->index] = (struct spin){ 0 };
+	o->spins.spin[p->index] = (struct spin){};
 	observers_disk(o, p)->excused_until_ns = 0;
 	observers_disk(o, p)->refuses = false;
 }

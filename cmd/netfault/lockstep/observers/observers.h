@@ -23,7 +23,7 @@ void observers_open(struct observers *, const struct processes *);
 void observers_close(struct observers *);
 
 void observers_started(struct observers *, const struct process *);
-/* Call around each turn.  `turn` is NULL if the process has not become idle. */
+/* Call around each turn.  `turn` is nullptr if the process has not become idle. */
 void observers_before_turn(struct observers *, const struct process *);
 void observers_after_turn(struct observers *, const struct process *, const struct spin_turn *turn);
 struct call_verdict observers_judge_call(struct observers *, const struct process *, const struct call_report *);

@@ -121,7 +121,7 @@ static uint64_t cpu_ns(pid_t pid)
 
 	snprintf(text, sizeof(text), "/proc/%d/task/%d/children", pid, pid);
 	for (children = fopen(text, "re"); children && fscanf(children, "%20s", text) == 1;)
-		ns += cpu_ns((pid_t)strtol(text, NULL, 10));
+		ns += cpu_ns((pid_t)strtol(text, nullptr, 10));
 	if (children)
 		fclose(children);
 	return ns;
@@ -165,7 +165,7 @@ void spins_sample(struct spins *spins)
 {
 	const struct processes *all = spins->all;
 	const char *given = getenv("FAULTLINE_COMPUTE_MS");
-	uint64_t limit_ms = given ? strtoull(given, NULL, 10) : 0, again_ms, all_ms = 0;
+	uint64_t limit_ms = given ? strtoull(given, nullptr, 10) : 0, again_ms, all_ms = 0;
 
 	limit_ms = limit_ms ? limit_ms : LIMIT_MS;
 	again_ms = spin_limit(all, SPIN_LIMIT_CPU_MS, limit_ms);

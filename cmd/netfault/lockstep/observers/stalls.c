@@ -66,7 +66,7 @@ void stalls_open(struct stalls *s, struct disks *disks)
 		s->planned[s->planned_count++].order = (struct fault_order){ .kind = FAULT_ORDER_STALL, .trigger.call = FAULT_CALL_ANY };
 	for (size_t i = 0; i < count; i++)
 		if (orders[i].kind == FAULT_ORDER_STALL)
-			add_planned(s, &orders[i], o->faults.replayed ? NULL : &o->faults.place[i]);
+			add_planned(s, &orders[i], o->faults.replayed ? nullptr : &o->faults.place[i]);
 	stable_sort(s->planned, s->planned_count, sizeof(*s->planned), compare_times);
 }
 
@@ -94,7 +94,7 @@ static void start_due(struct stalls *s, uint64_t at_ns)
 
 		if (fault_is_single_stall(&p->order)) {
 			triggers_add(&s->triggers, &p->order, p->place);
-			p->order.nodes = NULL;
+			p->order.nodes = nullptr;
 		} else {
 			p->aim = stall_aim_new(&p->order, cluster_of(s)->network.seed, least(o->faults.model.calm_ns, net_planned_end(o)));
 		}
@@ -119,8 +119,8 @@ static bool choose(struct stalls *s, const struct file_call *c, struct fault_ord
 			continue;
 		if (o->for_ns && c->at_ns - o->at_ns >= o->for_ns) {
 			stall_aim_free(p->aim);
-			p->aim = NULL;
-		} else if (triggers_is_match(o, s->names[c->node], NULL, c) && stall_aim_choose(p->aim, c, chosen)) {
+			p->aim = nullptr;
+		} else if (triggers_is_match(o, s->names[c->node], nullptr, c) && stall_aim_choose(p->aim, c, chosen)) {
 			return true;
 		}
 	}
@@ -150,10 +150,10 @@ static void begin_call(struct stalls *s, const struct process *p, const struct c
 	/* In a replay, the trigger must not match an earlier call with the same time. */
 	if (at_ns != s->last_ns[p->index] && s->count < CHOSEN_MAX && choose(s, &c, &o)) {
 		o.nodes = must_strdup(p->end->name);
-		triggers_add(&s->triggers, &o, NULL);
+		triggers_add(&s->triggers, &o, nullptr);
 	}
 	s->last_ns[p->index] = at_ns;
-	triggers_match(&s->triggers, NULL, &c, verdict);
+	triggers_match(&s->triggers, nullptr, &c, verdict);
 }
 
 /* simtime carries out a stall by itself, so the turn need not end.  The event has the time of the turn's start. */
@@ -161,7 +161,7 @@ struct call_verdict stalls_judge(struct stalls *s, const struct process *p, cons
 {
 	struct cluster *cluster = cluster_of(s);
 	const uint64_t at_ns = later(clock_when(&p->time.clock, report->now_ns), p->run->now_ns) - cluster->faults.origin_ns;
-	struct call_verdict verdict = { 0 };
+	struct call_verdict verdict = {};
 	struct triggers reached;
 
 	if (!stalls_are_watching(s, p))

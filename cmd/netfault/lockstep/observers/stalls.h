@@ -12,8 +12,8 @@
 #include "cmd/netfault/points/triggers.h"
 
 struct planned_stall {
-	struct fault_order order;       /* its nodes are resolved; NULL: the nemesis */
-	const struct net_place *place;  /* its line of a plan; or NULL */
+	struct fault_order order;       /* its nodes are resolved; nullptr: the nemesis */
+	const struct net_place *place;  /* its line of a plan; or nullptr */
 	struct stall_aim *aim;          /* while a lasting stall is in force */
 };
 

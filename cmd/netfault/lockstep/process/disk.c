@@ -195,7 +195,7 @@ static int lose_unsynced(void *with, const char *journal)
 		.only_failed = !p->run->options->virtual_time.lose_unsynced,
 		.lists = p->run->options->virtual_time.simtime,   /* the names and times of other programs vary from run to run */
 		.now_ns = later(p->time.shown_ns, clock_shows(&p->time.clock, p->run->now_ns)),
-		.restored = inodes ? inodes_restored : NULL, .with = inodes,
+		.restored = inodes ? inodes_restored : nullptr, .with = inodes,
 	};
 	uint64_t undone;
 	int why;

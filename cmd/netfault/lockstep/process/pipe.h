@@ -24,7 +24,7 @@ struct pipes {
 	struct words words;
 };
 
-/* Takes ownership of the descriptors.  `name` precedes the lines of stderr; NULL discards them. */
+/* Takes ownership of the descriptors.  `name` precedes the lines of stderr; nullptr discards them. */
 void pipes_open(struct pipes *, const struct spawned *, int talk, const char *name);
 void pipes_close(struct pipes *);
 /* Closes one descriptor, unless it is -1, and sets it to -1. */

@@ -22,7 +22,7 @@ struct process {
 	struct router_end *end;
 	struct member *member;
 	size_t index;
-	const char *journal;            /* the directory that records its changes to files; or NULL */
+	const char *journal;            /* the directory that records its changes to files; or nullptr */
 	pid_t pid;
 	uint64_t starts;
 	bool unconfirmed;               /* its simtime has not sent NOTICE_STARTED yet */
@@ -35,9 +35,9 @@ struct process {
 struct processes {
 	struct run *run;
 	struct cluster *cluster;
-	const char *directory;          /* where they run; NULL: here */
-	const char *root;               /* with --hosts: the scratch directory as they see it; else NULL */
-	struct inodes *inodes;          /* under simtime; else NULL */
+	const char *directory;          /* where they run; nullptr: here */
+	const char *root;               /* with --hosts: the scratch directory as they see it; else nullptr */
+	struct inodes *inodes;          /* under simtime; else nullptr */
 	struct process *process;
 	size_t count, nodes;
 };
@@ -51,7 +51,7 @@ struct process *processes_register(struct processes *, struct router_end *, bool
 int processes_notice_fd(void);
 
 /* Returns 0 or an errno value.  The process then waits for its first turn. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 int process_launch(struct process *);
 bool process_has_exited(const struct process *);
 /* The same, but waits a moment, for a process that has closed its stdout. */

@@ -44,7 +44,7 @@ const struct process *agenda_pop_line(struct agenda *a, struct buf *line, uint32
 	buf_drop(&a->arrived, sizeof(head) + head.len);
 	if (!a->arrived.len)
 		buf_clear(&a->arrived, KEEP_BYTES);
-	return head.to->starts == head.starts ? head.to : NULL;
+	return head.to->starts == head.starts ? head.to : nullptr;
 }
 
 uint64_t agenda_horizon(const struct agenda *a)

@@ -25,7 +25,7 @@ void agenda_close(struct agenda *);
 
 /* `len` includes the newline.  loops.h defines the hops. */
 void agenda_push_line(struct agenda *, const struct process *to, const char *line, size_t len, uint32_t hops);
-/* Moves the first line of `arrived` to `line`.  Returns its process, or NULL if that was restarted meanwhile. */
+/* Moves the first line of `arrived` to `line`.  Returns its process, or nullptr if that was restarted meanwhile. */
 const struct process *agenda_pop_line(struct agenda *, struct buf *line, uint32_t *hops);
 
 /* Returns the time of the next line of stdin, or FAULT_NEVER. */

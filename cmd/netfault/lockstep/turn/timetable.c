@@ -48,5 +48,5 @@ void timetable_set(struct timetable *t, size_t index, uint64_t due_ns, uint64_t 
 		return;
 	e->due_ns = due_ns;
 	e->number = ++t->changes;
-	heap_put(&order, NULL, t->heap, t->count, e->place, &e);
+	heap_put(&order, nullptr, t->heap, t->count, e->place, &e);
 }

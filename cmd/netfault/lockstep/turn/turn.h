@@ -42,7 +42,7 @@ void turns_release(struct turns *);
 
 /* Call when the process has started. */
 void turn_reset(struct turn *);
-/* A NULL line is a wake-up.  Sets `end` and the process's times.  Returns false if the process or the run has ended. */
+/* A null line is a wake-up.  Sets `end` and the process's times.  Returns false if the process or the run has ended. */
 bool turn_execute(struct turn *, const char *line, size_t len);
 /* Leaves a line in a host's stdin for its next turn. */
 void turn_queue(struct turn *, const char *line, size_t len);

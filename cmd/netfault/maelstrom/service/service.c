@@ -78,7 +78,7 @@ static json_t *changed(struct wire_text value)
 /* The text is Maelstrom's, because some programs parse the current value out of it. */
 static void other_value(struct wire_text from, struct wire_text now, struct buf *answer)
 {
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	buf_puts(&text, "current value ");
 	answer_shown(&text, now);
@@ -93,19 +93,19 @@ static json_t *cas(const struct service_request *r, const json_t *now, struct bu
 {
 	if (!now && !r->create) {
 		answer_constant(answer, ANSWER_NO_KEY);
-		return NULL;
+		return nullptr;
 	}
 	if (now && !canon_equal(r->from, service_text(now))) {
 		other_value(r->from, service_text(now), answer);
-		return NULL;
+		return nullptr;
 	}
 	answer_constant(answer, ANSWER_CAS_OK);
 	return changed(r->to);
 }
 
 /*
- * Writes the reply to a request for a key whose value is `now`, or NULL if it does not exist. Returns the new value,
- * which the caller owns, or NULL if the request writes nothing.
+ * Writes the reply to a request for a key whose value is `now`, or nullptr if it does not exist. Returns the new value,
+ * which the caller owns, or nullptr if the request writes nothing.
  */
 static json_t *service_act(const struct service_request *r, const json_t *now, struct buf *answer)
 {
@@ -121,7 +121,7 @@ static json_t *service_act(const struct service_request *r, const json_t *now, s
 	} else {
 		answer_constant(answer, ANSWER_NO_KEY);
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* --- lin-kv and seq-kv --- */
@@ -292,7 +292,7 @@ void service_handle(struct service *s, const struct wire_line *line, struct buf 
 	struct wire_value member[5];
 	struct service_request r = { .src = line->src, .type = line->type };
 	bool supported = is_supported(s, line->type);
-	struct buf key = { 0 };
+	struct buf key = {};
 
 	/* Such a line may be a reply, and an error for it could start an endless exchange. */
 	if (!supported && (line->msg_id.kind == WIRE_ABSENT || !wire_text_is(or_null(line->in_reply_to), "null")))

@@ -121,7 +121,7 @@ static void evict(void *client, enum closing why)
 {
 	struct client *c = client;
 
-	bounds_dismiss(&c->port, why, NULL);
+	bounds_dismiss(&c->port, why, nullptr);
 }
 
 struct client *accepted_open(struct clients *all, struct listener *l, struct socket socket, int out, struct tenant *tenant)
@@ -199,6 +199,6 @@ void accepted_update_peers(struct clients *all)
 		if (!c->peer_id || c->gone || p->dismissed)
 			continue;
 		if (!peers_has_id(all->peers, c->peer_id) || revocations_cover(&tls_summary(credentials)->revocations[TLS_HOSTS], &c->slot.identity))
-			bounds_dismiss(p, CLOSED_REVOKED, NULL);
+			bounds_dismiss(p, CLOSED_REVOKED, nullptr);
 	}
 }

@@ -33,7 +33,7 @@ static bool has_waiting_connection(const struct listener *l)
 
 static int accept_next(struct acceptor *a, struct listener *l)
 {
-	const int fd = accept4(l->watch->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	const int fd = accept4(l->watch->fd, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE))
 		listeners_postpone(a->listeners, l, a->ports->loop);
@@ -54,7 +54,7 @@ static struct tenant *tenant_of(const struct acceptor *a, const struct listener 
 static void log_refusal(const struct caller *c, const char *name, const char *why)
 {
 	const struct acceptor *a = c->listener->owner;
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	if (name)
 		buf_printf(&text, "refused '%s'", name);
@@ -66,16 +66,16 @@ static void log_refusal(const struct caller *c, const char *name, const char *wh
 	buf_release(&text);
 }
 
-/* Returns why the holder of a valid client certificate is refused, or NULL. */
+/* Returns why the holder of a valid client certificate is refused, or nullptr. */
 static const char *check_client(const struct acceptor *a, const struct listener *l, const struct tls_identity *identity)
 {
 	if (revocations_cover(&tls_summary(a->ports->negotiations.credentials)->revocations[TLS_CLIENTS], identity))
 		return "its certificate is revoked";
 	if (!listener_is_for_any_client(l) || !a->clients->restrictions->checksum)
-		return NULL;
+		return nullptr;
 	if (strchr(identity->name, '?') || wire_name_wrong(identity->name))
 		return "its certificate has no valid name: see NAMES in faultline-rights(7)";
-	return NULL;
+	return nullptr;
 }
 
 /* Returns false if the socket is to be closed. */
@@ -83,7 +83,7 @@ static bool admit_certified(struct acceptor *a, const struct caller *caller, str
 {
 	struct listener *l = caller->listener;
 	const uint64_t peer_id = l->access == ACCESS_PEERS ? peers_identify(a->clients->peers, socket.tls) : 0;
-	const char *why = NULL;
+	const char *why = nullptr;
 	struct tls_identity identity;
 	struct tenant *tenant;
 	struct client *c;
@@ -131,10 +131,10 @@ static void on_negotiated(void *caller, struct socket socket, const char *error)
 	struct caller *c = caller;
 	struct acceptor *a = c->listener->owner;
 
-	c->negotiation = NULL;
+	c->negotiation = nullptr;
 	if (error) {
 		tenants_get(a->slots->tenants, "_unverified")->refused_connections++;
-		log_refusal(c, NULL, error);
+		log_refusal(c, nullptr, error);
 	}
 	if (socket.tls && !admit_certified(a, c, socket))
 		closer_discard(&a->ports->closer, socket);
@@ -172,7 +172,7 @@ static bool accept_tls(struct acceptor *a, struct listener *l)
 		return false;
 	c = must_malloc(sizeof(*c));
 	*c = (struct caller){ .listener = l, .host = address_remote_host(fd) };
-	c->negotiation = negotiation_start(&a->ports->negotiations, fd, authority, NULL, on_negotiated, c);
+	c->negotiation = negotiation_start(&a->ports->negotiations, fd, authority, nullptr, on_negotiated, c);
 	linked_queue_append(&l->callers, &c->link);
 	l->caller_count++;
 	return true;
@@ -195,7 +195,7 @@ static bool open_plain(struct acceptor *a, struct listener *l, int fd, struct te
 
 	if (l->relay) {
 		address_tune_remote(fd, false);
-		relay_open(a->relays, l, (struct socket){ .fd = fd }, tenant, &(struct tls_identity){ 0 });
+		relay_open(a->relays, l, (struct socket){ .fd = fd }, tenant, &(struct tls_identity){});
 		return true;
 	}
 	out = fcntl(fd, F_DUPFD_CLOEXEC, 0);
@@ -331,7 +331,7 @@ void acceptor_open(struct acceptor *a, struct clients *clients, struct relays *r
 void acceptor_forget_errors(struct acceptor *a)
 {
 	for (size_t i = 0; i < a->listeners->count; i++)
-		a->listeners->listener[i].errors = (struct once){ 0 };
+		a->listeners->listener[i].errors = (struct once){};
 }
 
 void acceptor_close(struct acceptor *a)

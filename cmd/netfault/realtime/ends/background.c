@@ -176,5 +176,5 @@ void background_close(struct background *all)
 		free(j->user);
 		free(j);
 	}
-	all->jobs.first = NULL;
+	all->jobs.first = nullptr;
 }

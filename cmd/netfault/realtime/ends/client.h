@@ -29,10 +29,10 @@ struct client {
 	struct port port;
 	struct clients *all;
 	struct slot slot;               /* zeroed unless a listener has accepted it */
-	struct tenant *tenant;          /* NULL: it has no client's name */
+	struct tenant *tenant;          /* nullptr: it has no client's name */
 	uint64_t peer_id;               /* of the peer that its certificate names; or 0 */
-	struct restricted *restricted;  /* or NULL */
-	struct hub_link *hub;           /* NULL unless it is, or may yet become, the node of a hub */
+	struct restricted *restricted;  /* or nullptr */
+	struct hub_link *hub;           /* nullptr unless it is, or may yet become, the node of a hub */
 	bool gone;
 	struct timer *drain;
 	uint64_t drain_ends_ms;

@@ -13,7 +13,7 @@ static void put_client(struct buf *b, const char *name, const struct tenant *t)
 /* Each name becomes three time series, so their number is limited. */
 static void put_clients(struct buf *b, const struct tenants *tenants)
 {
-	struct tenant others = { 0 };
+	struct tenant others = {};
 	const struct tenant *t;
 	size_t count = 0;
 
@@ -32,11 +32,11 @@ static void put_clients(struct buf *b, const struct tenants *tenants)
 	buf_putc(b, '}');
 }
 
-/* Returns why remote clients or peers cannot use this host, or NULL. */
+/* Returns why remote clients or peers cannot use this host, or nullptr. */
 static const char *find_obstacle(const struct host_report *r)
 {
 	const struct tls_credentials *credentials = r->ports->negotiations.credentials;
-	const char *of_certificates = credentials ? flaws_obstacle(&tls_summary(credentials)->flaws) : NULL;
+	const char *of_certificates = credentials ? flaws_obstacle(&tls_summary(credentials)->flaws) : nullptr;
 
 	if (r->restrictions->awaiting == AWAITING_RULES)
 		return "it lacks the allow lines of the other hosts";
@@ -45,7 +45,7 @@ static const char *find_obstacle(const struct host_report *r)
 	for (size_t i = 0; i < r->listeners->count; i++)
 		if (!r->listeners->listener[i].watch)
 			return "it cannot listen at its address";
-	return NULL;
+	return nullptr;
 }
 
 static void put_certificates(struct buf *b, const struct tls_summary *s)
@@ -79,14 +79,14 @@ static void put_fields(struct buf *b, const struct host_report *r)
 
 void host_report_send(const struct host_report *r, struct port *node)
 {
-	struct buf line = { 0 };
+	struct buf line = {};
 
 	if (!r->fields.len)
 		return;
 	wire_begin(&line, "net", strlen("net"), node->end.name, strlen(node->end.name));
 	buf_add(&line, r->fields.at, r->fields.len);
 	wire_end(&line);
-	(void)port_send(node, NULL, line.at, line.len);
+	(void)port_send(node, nullptr, line.at, line.len);
 	buf_release(&line);
 }
 
@@ -97,7 +97,7 @@ void host_report_update(struct host_report *r)
 
 	if (!former.len && !r->restrictions->checksum && !r->restrictions->awaiting && !r->ports->negotiations.credentials)
 		return;
-	r->fields = (struct buf){ 0 };
+	r->fields = (struct buf){};
 	put_fields(&r->fields, r);
 	if (!former.len || former.len != r->fields.len || memcmp(former.at, r->fields.at, former.len) != 0) {
 		LINKED_EACH(node, &r->ports->nodes, link)

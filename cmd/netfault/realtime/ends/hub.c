@@ -15,7 +15,7 @@ enum {
 
 struct hub_node {
 	struct router_end end;
-	struct client *connection;      /* NULL: it is down */
+	struct client *connection;      /* nullptr: it is down */
 	uint64_t connections;           /* so far */
 	char name[WIRE_NAME_BYTES_MAX + 1];
 };
@@ -25,7 +25,7 @@ struct hub_link {
 	const struct port_kind *client_kind;
 	struct timer *timer;            /* for a newcomer's probe, a rival's checks, or a node's stall */
 	char name[WIRE_NAME_BYTES_MAX + 1];     /* the src of its lines so far */
-	struct hub_node *node;          /* NULL for a newcomer and a rival */
+	struct hub_node *node;          /* nullptr for a newcomer and a rival */
 	uint64_t first_lines, first_connections;        /* of a rival: the first node's counts at the probe */
 	uint64_t rival_until_ms;
 };
@@ -35,31 +35,31 @@ static struct ends *ends_of(const struct client *c)
 	return &c->all->cluster->router.ends;
 }
 
-/* Returns NULL if no node has the name. */
+/* Returns nullptr if no node has the name. */
 static struct hub_node *find_node(const struct ends *ends, struct wire_text name)
 {
 	struct router_end *e = ends_find(ends, name);
 
-	return e && e->role == ROUTER_PEER && end_owns(e, name) ? (struct hub_node *)e : NULL;
+	return e && e->role == ROUTER_PEER && end_owns(e, name) ? (struct hub_node *)e : nullptr;
 }
 
-/* Sends a line from `net` on this connection, whoever owns `dest`.  `text` may be NULL. */
+/* Sends a line from `net` on this connection, whoever owns `dest`.  `text` may be nullptr. */
 static void send_own(struct client *c, const char *dest, const char *fields, const char *text)
 {
-	struct buf line = { 0 };
+	struct buf line = {};
 
 	wire_begin(&line, "net", strlen("net"), dest, strlen(dest));
 	buf_puts(&line, fields);
 	if (text)
 		message_put_string(&line, ",\"text\":", text);
 	wire_end(&line);
-	(void)port_send(&c->port, NULL, line.at, line.len);
+	(void)port_send(&c->port, nullptr, line.at, line.len);
 	buf_release(&line);
 }
 
 static void send_probe(void *client)
 {
-	send_own(client, "*", "\"type\":\"status\",\"msg_id\":1", NULL);
+	send_own(client, "*", "\"type\":\"status\",\"msg_id\":1", nullptr);
 }
 
 /* Closes the connection of a node.  Both the log and the node get the cause. */
@@ -68,14 +68,14 @@ static void dismiss(struct client *c, const char *why)
 	warn("closing the connection of '%s': %s", c->hub->name, why);
 	send_own(c, "*", "\"type\":\"error\",\"code\":22", why);
 	port_flush(&c->port, false);
-	bounds_dismiss(&c->port, CLOSED_NODE, NULL);
+	bounds_dismiss(&c->port, CLOSED_NODE, nullptr);
 }
 
 static void free_link(struct client *c)
 {
 	timer_free(&c->hub->timer);
 	free(c->hub);
-	c->hub = NULL;
+	c->hub = nullptr;
 }
 
 /* --- Nodes --- */
@@ -87,7 +87,7 @@ static enum router_loss put_to_node(struct router_end *to, struct router_end *fr
 	return why == LOSS_LEFT ? LOSS_DOWN : why;
 }
 
-/* Returns NULL if there are too many nodes or names. */
+/* Returns nullptr if there are too many nodes or names. */
 static struct hub_node *add_node(struct ends *ends, const char *name)
 {
 	static const struct end_ops ops = { .put = put_to_node };
@@ -97,7 +97,7 @@ static struct hub_node *add_node(struct ends *ends, const char *name)
 	node->end = (struct router_end){ .ops = &ops, .role = ROUTER_PEER, .name = node->name };
 	if (ends->nodes == NET_PEERS_MAX || !ends_add_peer(ends, &node->end)) {
 		free(node);
-		return NULL;
+		return nullptr;
 	}
 	ends_trace_change(ends, name, false);
 	return node;
@@ -119,9 +119,9 @@ static void set_down(struct hub_node *node)
 {
 	struct client *c = node->connection;
 
-	node->connection = NULL;
+	node->connection = nullptr;
 	node->end.up = false;
-	c->hub->node = NULL;
+	c->hub->node = nullptr;
 	ends_keep_own_name(ends_of(c), &node->end);
 	if (c->all->run->over)
 		return;
@@ -331,16 +331,16 @@ const char *hub_forget(struct clients *all, const struct net_peer *is)
 	if (is->address)
 		return "a hub has no peers: its nodes connect to it";
 	if (!node)
-		return NULL;
+		return nullptr;
 	if (node->end.up)
 		return "that node is connected: stop it first";
 	LINKED_EACH(p, &all->ports->clients, link)
 		if (p->end.preferred == &node->end)
-			p->end.preferred = NULL;
+			p->end.preferred = nullptr;
 	ends_remove_peer(ends, &node->end);
 	free(node->end.label);
 	free(node);
-	return NULL;
+	return nullptr;
 }
 
 void hub_free(struct ends *ends)

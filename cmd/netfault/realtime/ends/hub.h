@@ -20,7 +20,7 @@
 
 /* Makes an accepted connection a newcomer.  As a client, it gets its present kind back. */
 void hub_admit(struct client *);
-/* The hub's `set_peer`: removes a node that is down.  Returns NULL, or the reason for a refusal. */
+/* The hub's `set_peer`: removes a node that is down.  Returns nullptr, or the reason for a refusal. */
 const char *hub_forget(struct clients *, const struct net_peer *);
 /* Call after the cluster is closed. */
 void hub_free(struct ends *);

@@ -25,7 +25,7 @@ struct peers {
 	uint64_t last_id;
 };
 
-/* Returns why a run with these options cannot connect to the peer, or NULL. */
+/* Returns why a run with these options cannot connect to the peer, or nullptr. */
 const char *peers_obstacle(const struct net_peer *, const struct net_options *);
 /* Adds the peers of the options, and runs the event loop briefly for their first attempts. */
 void peers_open(struct peers *, struct cluster *, struct ports *, const struct listeners *, struct relays *);

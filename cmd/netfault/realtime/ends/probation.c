@@ -91,7 +91,7 @@ static void change_state(struct probation *p, enum awaiting state)
 static void on_poll(void *probation)
 {
 	struct probation *p = probation;
-	struct buf line = { 0 };
+	struct buf line = {};
 	const struct port *peer;
 
 	LINKED_EACH(peer, &p->clients->ports->peers, link) {

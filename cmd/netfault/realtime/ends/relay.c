@@ -26,7 +26,7 @@ struct relay {
 	struct relays *all;
 	struct slot slot;
 	struct tenant *tenant;
-	const char *server_name;        /* the value of {client}; NULL before the server is connected */
+	const char *server_name;        /* the value of {client}; nullptr before the server is connected */
 	struct channel client, server;
 	struct negotiation *negotiation;        /* with a peer, before `server` is open */
 	struct direction up, down;      /* `up` leads to the server */
@@ -71,7 +71,7 @@ static void evict(void *relay, enum closing why)
 /* Closes a stalled connection of the client that holds the most bytes. */
 static void reclaim(struct relays *all)
 {
-	struct relay *r, *victim = NULL;
+	struct relay *r, *victim = nullptr;
 
 	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): relay_free has unlinked the previous victim */
 	LINKED_EACH(r, &all->list, link)
@@ -235,7 +235,7 @@ static int connect_to_path(char *path)
 	int directory, fd = -1, why = ENAMETOOLONG;
 
 	if (snprintf(address.path, sizeof(address.path), "%s", path) < (int)sizeof(address.path))
-		return address_connect_begin(&address, NULL);
+		return address_connect_begin(&address, nullptr);
 	errno = why;
 	if (!slash)
 		return -1;
@@ -245,7 +245,7 @@ static int connect_to_path(char *path)
 	if (directory < 0)
 		return -1;
 	if (snprintf(address.path, sizeof(address.path), "/proc/self/fd/%d%s", directory, slash) < (int)sizeof(address.path)) {
-		fd = address_connect_begin(&address, NULL);
+		fd = address_connect_begin(&address, nullptr);
 		why = errno;
 	}
 	close(directory);
@@ -253,11 +253,11 @@ static int connect_to_path(char *path)
 	return fd;
 }
 
-/* Returns NULL, or why the server is not connected. */
+/* Returns nullptr, or why the server is not connected. */
 static const char *connect_server(struct relay *r)
 {
 	struct relays *all = r->all;
-	const char *name = choose_server(r), *why = NULL;
+	const char *name = choose_server(r), *why = nullptr;
 	char *path;
 	int fd;
 
@@ -276,7 +276,7 @@ static const char *connect_server(struct relay *r)
 	if (name == r->tenant->name)
 		background_note_user(all->background, name, &r->slot.identity);
 	start_copying(r, (struct socket){ .fd = fd });
-	return NULL;
+	return nullptr;
 }
 
 static void attempt(void *relay)
@@ -333,7 +333,7 @@ static void on_negotiated(void *relay, struct socket socket, const char *error)
 {
 	struct relay *r = relay;
 
-	r->negotiation = NULL;
+	r->negotiation = nullptr;
 	if (socket.tls)
 		start_copying(r, socket);
 	else
@@ -369,7 +369,7 @@ void relays_update(struct relays *all)
 			continue;
 		end_requests(r);
 		timer_set(&r->timer, all->ports->loop, LAST_REPLIES_MS, false, relay_free, r);
-		r->server_name = NULL;
+		r->server_name = nullptr;
 	}
 }
 

@@ -65,14 +65,14 @@ const char *restrictions_load(struct restrictions *all)
 		warn("the clients' rights have changed: their checksum is %ju", (uintmax_t)all->checksum);
 	else if (all->checksum != former)
 		warn("no 'allow' line is left: every client can access all keys");
-	return NULL;
+	return nullptr;
 }
 
 const char *restrictions_suspension(const struct restrictions *all)
 {
 	if (all->awaiting == AWAITING_RULES)
 		return "this host refuses remote clients, because it lacks the allow lines of the other hosts: see its log";
-	return all->awaiting ? "this new host serves remote clients only after it has reached the other hosts" : NULL;
+	return all->awaiting ? "this new host serves remote clients only after it has reached the other hosts" : nullptr;
 }
 
 void restrictions_trim(struct restrictions *all)
@@ -84,13 +84,13 @@ void restrictions_trim(struct restrictions *all)
 
 const char *restricted_name_fault(struct wire_text name)
 {
-	return wire_text_is(name, RESTRICTED_UNLISTED) || client_name_is_short_form(name) ? NULL : client_name_fault(name);
+	return wire_text_is(name, RESTRICTED_UNLISTED) || client_name_is_short_form(name) ? nullptr : client_name_fault(name);
 }
 
 const char *restricted_split_address(const char *option, const char *text, char client[static WIRE_NAME_BYTES_MAX + 1])
 {
 	struct wire_text name = { text, strcspn(text, "=:") };
-	const char *fault = wire_text_is(name, LISTENER_ANY_CLIENT) ? NULL : restricted_name_fault(name);
+	const char *fault = wire_text_is(name, LISTENER_ANY_CLIENT) ? nullptr : restricted_name_fault(name);
 
 	*client = '\0';
 	if (text[name.len] != '=')
@@ -158,7 +158,7 @@ void restricted_receive(struct restricted *r, const char *lines, const char *end
 	}
 	charge_names(r);
 	if (out->to_client.len)
-		(void)port_send(r->port, NULL, out->to_client.at, out->to_client.len);
+		(void)port_send(r->port, nullptr, out->to_client.at, out->to_client.len);
 	if (out->to_nodes.len)
 		router_lines(r->all->ports->router, &r->port->end, out->to_nodes.at, out->to_nodes.at + out->to_nodes.len);
 	buf_clear(&out->to_client, KEPT_BYTES);
@@ -190,7 +190,7 @@ void restricted_turn(struct restricted *r)
 
 	if (!lines.len)
 		return;
-	r->unwatches = (struct buf){ 0 };
+	r->unwatches = (struct buf){};
 	router_lines(r->all->ports->router, &r->port->end, lines.at, lines.at + lines.len);
 	buf_release(&lines);
 }

@@ -32,9 +32,9 @@ struct restricted;
 
 void restrictions_open(struct restrictions *, struct ports *, struct tenants *);
 void restrictions_close(struct restrictions *);
-/* Reads the rules again.  Returns why the former ones stay, or else NULL, and each connection needs restricted_update. */
+/* Reads the rules again.  Returns why the former ones stay, or else nullptr, and each connection needs restricted_update. */
 const char *restrictions_load(struct restrictions *);
-/* Returns the text for `awaiting`, or NULL. */
+/* Returns the text for `awaiting`, or nullptr. */
 const char *restrictions_suspension(const struct restrictions *);
 /* At the end of a turn: frees the copy of a long line. */
 void restrictions_trim(struct restrictions *);
@@ -50,7 +50,7 @@ const char *restricted_name_fault(struct wire_text);
 const char *restricted_split_address(const char *option, const char *text, char client[static WIRE_NAME_BYTES_MAX + 1]);
 
 struct restricted *restricted_new(struct restrictions *, struct port *, struct tenant *);
-void restricted_free(struct restricted *);      /* accepts NULL */
+void restricted_free(struct restricted *);      /* accepts nullptr */
 void restricted_update(struct restricted *);
 /* These two take whole lines.  The first routes those that are allowed. */
 void restricted_receive(struct restricted *, const char *lines, const char *end);

@@ -31,7 +31,7 @@ static struct share *find_share(const struct tenant *t, const struct listener *l
 	LINKED_EACH(s, &t->shares, link)
 		if (s->listener == l)
 			return s;
-	return NULL;
+	return nullptr;
 }
 
 void slot_take(struct slots *all, struct slot *slot, struct tenant *t)
@@ -66,7 +66,7 @@ void slot_release(struct slots *all, struct slot *slot)
 	headroom_note_freed(CONNECTION_BYTES);
 	if (!s)
 		return;
-	slot->share = NULL;
+	slot->share = nullptr;
 	linked_list_remove(&slot->link);
 	s->tenant->connections--;
 	if (!--s->count) {
@@ -91,7 +91,7 @@ static bool lacks_descriptors(const struct slots *all, enum access access)
 {
 	const struct ports *ports = all->ports;
 	const struct ends *ends = &ports->router->ends;
-	const size_t fixed = 3 * ends->here + 2 * (ends->nodes - ends->here + (ports->stdio != NULL)) + OWN_DESCRIPTORS;
+	const size_t fixed = 3 * ends->here + 2 * (ends->nodes - ends->here + (ports->stdio != nullptr)) + OWN_DESCRIPTORS;
 
 	return fixed + all->descriptors + ports->send_buffers.descriptors >= access_quota(access, ports->descriptors);
 }
@@ -190,7 +190,7 @@ void slot_evict(struct slots *all, struct slot *slot, enum closing why)
 
 static struct slot *newest_slot(const struct tenant *t, const struct listener *l)
 {
-	const struct share *s, *chosen = NULL;
+	const struct share *s, *chosen = nullptr;
 
 	LINKED_EACH(s, &t->shares, link)
 		if (slots_is_full(l) ? s->listener == l : !chosen || s->count > chosen->count)

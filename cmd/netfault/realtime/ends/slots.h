@@ -23,7 +23,7 @@ struct slot {
 	void *owner;
 
 	bool is_taken;
-	struct share *share;            /* NULL unless the listener is for clients */
+	struct share *share;            /* nullptr unless the listener is for clients */
 	struct linked_node link;
 };
 

@@ -18,7 +18,7 @@ static void resume_accepting(void *tunnel)
 static void on_connection(void *tunnel)
 {
 	struct tunnel *t = tunnel;
-	const int fd = accept4(t->listener.watch->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	const int fd = accept4(t->listener.watch->fd, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
 	if (fd >= 0) {
 		relay_open_to_peer(t->relays, &t->listener, fd, t->peer);
@@ -28,7 +28,7 @@ static void on_connection(void *tunnel)
 	}
 }
 
-/* Returns NULL, or why it has failed. */
+/* Returns nullptr, or why it has failed. */
 static const char *start_listening(struct tunnel *t)
 {
 	const char *why;

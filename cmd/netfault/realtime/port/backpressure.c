@@ -18,7 +18,7 @@ void backpressure_forget(struct port *client)
 {
 	if (client->held_by)
 		linked_list_remove(&client->held_link);
-	client->held_by = NULL;
+	client->held_by = nullptr;
 }
 
 void backpressure_hold(struct port *client, struct port *receiver)

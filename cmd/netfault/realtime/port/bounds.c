@@ -37,7 +37,7 @@ void bounds_dismiss(struct port *p, enum closing kind, const char *why)
 	port_touch(p);
 }
 
-/* Returns a reason if the first line, which may be incomplete, belongs to another protocol. Else returns NULL. */
+/* Returns a reason if the first line, which may be incomplete, belongs to another protocol. Else returns nullptr. */
 static const char *protocol(const char *line, size_t len)
 {
 	size_t word = 0;
@@ -50,8 +50,8 @@ static const char *protocol(const char *line, size_t len)
 	while (word < len && (isalnum((unsigned char)line[word]) || (line[word] && strchr("!#$%&'*+-.^_`|~", line[word]))))
 		word++;
 	if (!word || word + 1 >= len || line[word] != ' ')
-		return NULL;
-	return line[word + 1] == '/' || memmem(line, len, " HTTP/", 6) ? "it begins as HTTP" : NULL;
+		return nullptr;
+	return line[word + 1] == '/' || memmem(line, len, " HTTP/", 6) ? "it begins as HTTP" : nullptr;
 }
 
 bool bounds_foreign(struct port *p, const char *bytes, size_t len)
@@ -82,7 +82,7 @@ void bounds_log_closed(const struct ports *all)
 		[CLOSED_MEMORY] = "that held the most memory", [CLOSED_DISPLACED] = "that made room for other clients",
 		[CLOSED_REVOKED] = "of revoked clients or removed peers", [CLOSED_NODE] = "of refused or replaced nodes",
 	};
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	for (int i = 0; i < CLOSINGS; i++)
 		if (all->closings[i])

@@ -4,7 +4,7 @@
 
 #include "cmd/netfault/realtime/port/ports.h"
 
-/* Closes a connection at the end of the turn.  The first `why` of each kind is logged, unless it is NULL. */
+/* Closes a connection at the end of the turn.  The first `why` of each kind is logged, unless it is nullptr. */
 void bounds_dismiss(struct port *, enum closing, const char *why);
 /* Examines the first bytes of a connection.  If they belong to another protocol, dismisses it and returns true. */
 bool bounds_foreign(struct port *, const char *bytes, size_t len);

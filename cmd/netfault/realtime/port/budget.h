@@ -35,7 +35,7 @@ struct budget_holder {
 
 /* The part of a port that belongs to this module. */
 struct budget_account {
-	struct budget_holder *holder;   /* NULL: the port is never closed for memory */
+	struct budget_holder *holder;   /* nullptr: the port is never closed for memory */
 	size_t charged[BUDGET_USES];
 	size_t extra_bytes;             /* that the port's kind holds for the open connection */
 	size_t longest;                 /* of the additions since the queue was last empty */
@@ -57,7 +57,7 @@ void budget_open(struct ports *);
 /* Call before a client's buffer grows.  Without headroom, the clients' limit is what they use, except for an operator. */
 void budget_follow_headroom(struct budget *, enum access, size_t growth);
 void budget_update(struct port *);
-/* False if a further line for this port is to be dropped.  The sender may be NULL. */
+/* False if a further line for this port is to be dropped.  The sender may be nullptr. */
 bool budget_admits(const struct port *to, const struct router_end *from);
 
 #endif

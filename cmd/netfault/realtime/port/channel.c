@@ -25,7 +25,7 @@ void channel_close(struct channel *c, struct closer *closer)
 	watch_free(&c->in);
 	if (c->out)
 		closer_discard(closer, (struct socket){ watch_release(&c->out), c->tls });
-	c->tls = NULL;
+	c->tls = nullptr;
 }
 
 ssize_t channel_read(const struct channel *c, char *bytes, size_t len)
@@ -69,7 +69,7 @@ void closer_turn(struct closer *closer)
 	close_backlog(closer, CLOSES_PER_TURN);
 	closer->closed = 0;
 	if (closer->backlog.len && !closer->next_turn)
-		timer_set(&closer->next_turn, closer->loop, 0, false, NULL, NULL);
+		timer_set(&closer->next_turn, closer->loop, 0, false, nullptr, nullptr);
 }
 
 void closer_finish(struct closer *closer)

@@ -13,12 +13,12 @@
 /* A connected socket that the event loop does not watch. */
 struct socket {
 	int fd;
-	struct tls_stream *tls;         /* NULL: it is not encrypted */
+	struct tls_stream *tls;         /* nullptr: it is not encrypted */
 };
 
 struct channel {
-	struct watch *in, *out;         /* NULL: closed */
-	struct tls_stream *tls;         /* or NULL */
+	struct watch *in, *out;         /* nullptr: closed */
+	struct tls_stream *tls;         /* or nullptr */
 	enum sharing in_sharing, out_sharing;   /* of the inherited standard input and output */
 	bool is_narrowed;               /* see headroom_fit_socket */
 };

@@ -90,7 +90,7 @@ void intake_end_line(struct port *p)
 	stop_waiting(p);
 	p->ticket.deadline_ms = 0;
 	if (p->all->intake.sender == p)
-		p->all->intake.sender = NULL;
+		p->all->intake.sender = nullptr;
 }
 
 void intake_resume(struct ports *all)
@@ -106,5 +106,5 @@ void intake_resume(struct ports *all)
 	}
 	/* The timer only causes another turn of the loop. */
 	if (in->waiting.first && !in->timer)
-		timer_set(&in->timer, all->loop, CHECK_MS, false, NULL, NULL);
+		timer_set(&in->timer, all->loop, CHECK_MS, false, nullptr, nullptr);
 }

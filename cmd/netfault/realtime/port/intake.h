@@ -25,7 +25,7 @@ struct intake_ticket {
 };
 
 struct intake {
-	const struct port *sender;      /* has the turn; or NULL */
+	const struct port *sender;      /* has the turn; or nullptr */
 	uint64_t turn_ends_ms;
 	struct linked_queue waiting;
 	struct timer *timer;

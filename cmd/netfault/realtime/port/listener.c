@@ -29,7 +29,7 @@ const char *listener_open(struct listener *l, uv_loop_t *loop, void (*on_connect
 			 a->host, address_port(fd));
 	watch_free(&l->watch);
 	l->watch = watch_new(loop, fd, on_connection, owner);
-	return NULL;
+	return nullptr;
 }
 
 void listener_close(struct listener *l)

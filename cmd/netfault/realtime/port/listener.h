@@ -20,14 +20,14 @@ struct listener_overflow {
 struct listener {
 	struct address address;
 	char bound[ADDRESS_BYTES_MAX + 1];      /* the address, with the port that was chosen */
-	struct watch *watch;            /* NULL: closed, or not bound yet */
+	struct watch *watch;            /* nullptr: closed, or not bound yet */
 	dev_t dev;                      /* of a Unix socket's file */
 	ino_t ino;
 
 	/* In a struct listeners: */
 	enum access access;
 	char client[WIRE_NAME_BYTES_MAX + 1];   /* its connections have this client's rights; empty: all rights */
-	const char *relay;              /* the path to which its connections are relayed, or NULL */
+	const char *relay;              /* the path to which its connections are relayed, or nullptr */
 	bool manages;                   /* its clients may add and remove proxies */
 	size_t connections;
 	struct budget_holder holder;    /* of its connections without a client's name */
@@ -44,7 +44,7 @@ struct listeners {
 	struct timer *retry;
 };
 
-/* Listens at the listener's address, without accepting yet.  Returns NULL, or why that failed, with errno or 0. */
+/* Listens at the listener's address, without accepting yet.  Returns nullptr, or why that failed, with errno or 0. */
 const char *listener_open(struct listener *, uv_loop_t *, void (*on_connection)(void *owner), void *owner);
 /* Also removes a Unix socket's file, unless another file has replaced it. */
 void listener_close(struct listener *);

@@ -52,7 +52,7 @@ void logger_end_turn(struct logger *l)
 	const int ms = log_queue_flush();
 
 	if (ms >= 0 && !l->retry)
-		timer_set(&l->retry, l->loop, (uint64_t)ms, false, NULL, NULL);
+		timer_set(&l->retry, l->loop, (uint64_t)ms, false, nullptr, nullptr);
 }
 
 void logger_close(struct logger *l)

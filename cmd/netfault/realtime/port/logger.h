@@ -13,7 +13,7 @@ struct logger {
 	uv_loop_t *loop;
 	struct timer *retry;
 	int command_output;             /* the pipe's write end, or stderr itself if there is no queue */
-	struct watch *commands;         /* the pipe's read end, or NULL */
+	struct watch *commands;         /* the pipe's read end, or nullptr */
 	struct buf partial;             /* an incomplete line from the pipe */
 };
 

@@ -47,7 +47,7 @@ static void *run_thread(void *lookup)
 	resolve(l, 0);
 	eventfd_write(l->event, 1);
 	release(l);
-	return NULL;
+	return nullptr;
 }
 
 /* Returns 0, or an errno. */
@@ -68,7 +68,7 @@ static void on_result(void *lookup)
 	struct lookup *l = lookup;
 	const int status = l->status;
 
-	l->done(l->owner, l->hosts, status ? gai_strerror(status) : NULL);
+	l->done(l->owner, l->hosts, status ? gai_strerror(status) : nullptr);
 	lookup_cancel(&l);
 }
 
@@ -79,7 +79,7 @@ struct lookup *lookup_start(uv_loop_t *loop, const struct address *address, look
 	int why = 0;
 
 	if (event < 0)
-		return NULL;
+		return nullptr;
 	l = must_malloc(sizeof(*l));
 	*l = (struct lookup){ .users = 1, .address = *address, .event = event, .done = done, .owner = owner };
 	l->watch = watch_new(loop, event, on_result, l);
@@ -100,5 +100,5 @@ void lookup_cancel(struct lookup **l)
 		return;
 	watch_release(&(*l)->watch);
 	release(*l);
-	*l = NULL;
+	*l = nullptr;
 }

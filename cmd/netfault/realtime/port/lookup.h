@@ -14,9 +14,9 @@ struct lookup;
 /* Receives either the addresses, which are valid during the call, or the error. */
 typedef void lookup_done(void *owner, const struct addrinfo *hosts, const char *error);
 
-/* Calls `done` in a later turn, and then frees the lookup.  Returns NULL, with errno set, if it cannot start. */
+/* Calls `done` in a later turn, and then frees the lookup.  Returns nullptr, with errno set, if it cannot start. */
 struct lookup *lookup_start(uv_loop_t *, const struct address *, lookup_done *, void *owner);
-/* Sets the pointer to NULL.  It may be NULL already. */
+/* Sets the pointer to nullptr.  It may be nullptr already. */
 void lookup_cancel(struct lookup **);
 
 #endif

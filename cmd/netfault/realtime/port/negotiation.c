@@ -13,7 +13,7 @@ struct negotiation {
 	struct watch *watch;
 	struct timer *timeout;          /* set exactly while it waits for the socket */
 	uint64_t waited_ms, since_ms;   /* before the current wait; the start of that */
-	negotiation_done *done;         /* NULL: canceled */
+	negotiation_done *done;         /* nullptr: canceled */
 	void *owner;
 };
 
@@ -40,8 +40,8 @@ static void fail(struct negotiation *n, const char *error)
 
 static void succeed(struct negotiation *n)
 {
-	n->done(n->owner, (struct socket){ watch_release(&n->watch), n->step.stream }, NULL);
-	n->step.stream = NULL;
+	n->done(n->owner, (struct socket){ watch_release(&n->watch), n->step.stream }, nullptr);
+	n->step.stream = nullptr;
 	negotiation_free(n);
 }
 
@@ -119,23 +119,23 @@ void negotiation_cancel(struct negotiation **n)
 	if (*n && (*n)->timeout)
 		negotiation_free(*n);
 	else if (*n)
-		(*n)->done = NULL;
-	*n = NULL;
+		(*n)->done = nullptr;
+	*n = nullptr;
 }
 
 const char *negotiation_obstacle(const struct address *address, const struct net_options *o)
 {
 	if (!address->is_tls)
-		return NULL;
+		return nullptr;
 	if (tls_unavailable())
 		return tls_unavailable();
-	return o->real_time.tls.path[NET_TLS_CERTIFICATE] ? NULL : "TLS needs netfault's option --certificate FILE";
+	return o->real_time.tls.path[NET_TLS_CERTIFICATE] ? nullptr : "TLS needs netfault's option --certificate FILE";
 }
 
 static struct tls_credentials *must_load(const struct net_tls *o)
 {
-	struct buf why = { 0 };
-	struct tls_credentials *credentials = tls_credentials_load(o, TLS_ALL_FILES, NULL, &why);
+	struct buf why = {};
+	struct tls_credentials *credentials = tls_credentials_load(o, TLS_ALL_FILES, nullptr, &why);
 
 	if (!credentials)
 		die(tls_unavailable() && o->name ? EXIT_SYSTEM : EXIT_USAGE, "%.*s", (int)why.len, why.at);
@@ -146,8 +146,8 @@ enum exit_status negotiations_check(const struct net_tls *o)
 {
 	struct tls_credentials *credentials = must_load(o);
 	const struct flaws *flaws = &tls_summary(credentials)->flaws;
-	const bool has_failed = o->name && flaws_first(flaws, FLAW_PEERS, NULL);
-	struct buf logged = { 0 };
+	const bool has_failed = o->name && flaws_first(flaws, FLAW_PEERS, nullptr);
+	struct buf logged = {};
 
 	flaws_log(flaws, &logged);
 	buf_release(&logged);

@@ -15,7 +15,7 @@
 
 struct negotiations {
 	uv_loop_t *loop;
-	struct tls_credentials *credentials;    /* NULL: the run has no TLS */
+	struct tls_credentials *credentials;    /* nullptr: the run has no TLS */
 	struct handshaker handshaker;
 	size_t count, peak;             /* the peak since the heap was last trimmed */
 };
@@ -23,12 +23,12 @@ struct negotiations {
 struct negotiation;
 
 /*
- * Gets the socket after a success.  After a failure its `tls` is NULL, and `error` is the reason, or NULL if the other side
+ * Gets the socket after a success.  After a failure its `tls` is nullptr, and `error` is the reason, or nullptr if the other side
  * has only disconnected.  The negotiation is freed in either case.
  */
 typedef void negotiation_done(void *owner, struct socket, const char *error);
 
-/* Returns why this run cannot use the address, or NULL. */
+/* Returns why this run cannot use the address, or nullptr. */
 const char *negotiation_obstacle(const struct address *, const struct net_options *);
 
 /* Only checks the files, and prints the flaws.  Returns the exit status of "Checking the files" in faultline-routing(7). */
@@ -41,7 +41,7 @@ void negotiations_close(struct negotiations *);
 /* Takes ownership of a connected socket.  `server` is as for tls_stream_new. */
 struct negotiation *negotiation_start(struct negotiations *, int fd, enum tls_authority, const char *server, negotiation_done *,
 				      void *owner);
-/* Closes the socket without a callback, and sets the pointer to NULL.  It may be NULL already. */
+/* Closes the socket without a callback, and sets the pointer to nullptr.  It may be nullptr already. */
 void negotiation_cancel(struct negotiation **);
 /* Returns how long it has waited for the other side in all. */
 uint64_t negotiation_waited_ms(const struct negotiation *);

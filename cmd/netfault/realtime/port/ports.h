@@ -20,7 +20,7 @@ enum {
 	PORT_PIPE_BYTES = 1 << 20,      /* of a pipe to or from a node; less if there are many nodes */
 };
 
-/* The first three operations of the port may be NULL. */
+/* The first three operations of the port may be nullptr. */
 struct port_kind {
 	struct end_ops end;             /* `put` is port_put */
 	/* Returns false if the readable port is not to be read now. */
@@ -68,7 +68,7 @@ struct port {
 	struct port *next_dirty;
 	struct budget_account account;
 	struct intake_ticket ticket;
-	struct send_buffer_slot *send_buffer;   /* NULL: it has no large one */
+	struct send_buffer_slot *send_buffer;   /* nullptr: it has no large one */
 };
 
 /* Why netfault has closed a connection. */

@@ -15,7 +15,7 @@ static void shrink(const struct budget *b, struct buf *buf)
 		buf_resize(buf, buf->len);
 }
 
-/* Returns the connection after `p`, or the first for NULL.  The accepted ones come first, and then the peers. */
+/* Returns the connection after `p`, or the first for nullptr.  The accepted ones come first, and then the peers. */
 static struct port *next_connection(const struct ports *all, struct port *p)
 {
 	struct port *next = p ? LINKED_NEXT(p, link) : LINKED_FIRST(&all->clients, struct port, link);
@@ -27,7 +27,7 @@ static struct port *next_connection(const struct ports *all, struct port *p)
 	return next;
 }
 
-#define EACH_CONNECTION(p, all) for ((p) = NULL; ((p) = next_connection(all, p)); )
+#define EACH_CONNECTION(p, all) for ((p) = nullptr; ((p) = next_connection(all, p)); )
 
 static uint64_t last_progress_ms(const struct port *p)
 {
@@ -42,7 +42,7 @@ static size_t weight(const struct port *p, enum budget_use use, uint64_t stalled
 
 static const struct budget_holder *largest_holder(const struct ports *all, enum budget_use use, uint64_t stalled_ms)
 {
-	const struct budget_holder *largest = NULL;
+	const struct budget_holder *largest = nullptr;
 	struct port *p;
 
 	EACH_CONNECTION(p, all)
@@ -59,11 +59,11 @@ static const struct budget_holder *largest_holder(const struct ports *all, enum 
 	return largest;
 }
 
-/* Returns the largest holder's slowest connection, or NULL.  One with less than half its holder's average is not the cause. */
+/* Returns the largest holder's slowest connection, or nullptr.  One with less than half its holder's average is not the cause. */
 static struct port *choose_among(const struct ports *all, enum budget_use use, uint64_t stalled_ms)
 {
 	const struct budget_holder *h = largest_holder(all, use, stalled_ms);
-	struct port *p, *slowest = NULL;
+	struct port *p, *slowest = nullptr;
 
 	EACH_CONNECTION(p, all)
 		if (p->account.holder == h && weight(p, use, stalled_ms) > h->bytes / h->connections / 2 &&
@@ -76,7 +76,7 @@ static struct port *choose_among(const struct ports *all, enum budget_use use, u
 static struct port *choose(const struct ports *all, enum budget_use use)
 {
 	const struct buf *growing = all->budget.growing;
-	struct port *p = choose_among(all, use, 0), *stalled = NULL;
+	struct port *p = choose_among(all, use, 0), *stalled = nullptr;
 	bool is_one_line = p && (growing == &p->partial || (growing == &p->queue && !p->queue.len));
 
 	if (is_one_line && all->budget.growing_room > p->account.holder->bytes / 2)
@@ -96,7 +96,7 @@ static void close_for_memory(struct port *p, enum budget_use use)
 		     "holds the most", p->end.label, (uintmax_t)h->closed, use == BUDGET_CLIENTS ? "clients" : "peers",
 		     p->all->budget.limit[use] / MIB);
 	}
-	bounds_dismiss(p, CLOSED_MEMORY, NULL);
+	bounds_dismiss(p, CLOSED_MEMORY, nullptr);
 }
 
 static void close_connection(struct port *p, enum budget_use use)
@@ -104,7 +104,7 @@ static void close_connection(struct port *p, enum budget_use use)
 	port_lose_queue(p, LOSS_QUEUE);
 	buf_release(&p->queue);
 	if (p->all->budget.growing == &p->queue || p->all->budget.growing == &p->partial)
-		p->all->budget.growing = NULL;
+		p->all->budget.growing = nullptr;
 	if (use == BUDGET_UNFINISHED)
 		bounds_dismiss(p, CLOSED_SLOW, "too many lines are incomplete, and it is the slowest sender");
 	else if (use == BUDGET_UNREAD)
@@ -161,7 +161,7 @@ bool reclaim_append(struct port *p, struct buf *buf, const char *bytes, size_t l
 		if (is_accepted_client(&p->end))
 			budget_follow_headroom(b, p->end.access, b->growing_room - buf->room);
 		reclaim_enforce(p);
-		b->growing = NULL;
+		b->growing = nullptr;
 	}
 	if (p->dismissed) {
 		budget_update(p);

@@ -72,7 +72,7 @@ static bool vacate(struct send_buffers *all, struct send_buffer_slot *slot)
 		return false;
 	if (slot->port) {
 		resize(slot->port, SMALL_BYTES);
-		slot->port->send_buffer = NULL;
+		slot->port->send_buffer = nullptr;
 	} else {
 		close(slot->fd);
 		all->descriptors--;
@@ -105,8 +105,8 @@ void send_buffers_detach(struct port *p)
 	if (!slot)
 		return;
 	fd = holds_much(slot->fd) ? fcntl(slot->fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1) : -1;
-	*slot = (struct send_buffer_slot){ 0 };
-	p->send_buffer = NULL;
+	*slot = (struct send_buffer_slot){};
+	p->send_buffer = nullptr;
 	if (fd < 0)
 		return;
 	if (p->io.tls)

@@ -20,7 +20,7 @@ enum { SEND_BUFFER_SLOTS_MAX = 128 };
 /* All zero leaves the buffers to the kernel. */
 struct send_buffers {
 	struct send_buffer_slot {
-		struct port *port;      /* NULL: it is closed, and `fd` belongs to the slot */
+		struct port *port;      /* nullptr: it is closed, and `fd` belongs to the slot */
 		int fd;                 /* 0: the slot is free */
 	} slot[SEND_BUFFER_SLOTS_MAX];
 	size_t slots, hand;             /* the next slot to examine */

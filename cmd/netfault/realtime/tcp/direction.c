@@ -207,7 +207,7 @@ static void end_direction(struct direction *d, enum tcp_by by)
 static struct tcp_fault merge(const struct direction *d)
 {
 	const struct buf *faults = &d->c->server->faults;
-	struct tcp_fault all = { 0 };
+	struct tcp_fault all = {};
 
 	for (size_t at = 0; at < faults->len; at += sizeof(all)) {
 		const struct tcp_fault *f = (const void *)(faults->at + at);
@@ -216,7 +216,7 @@ static struct tcp_fault merge(const struct direction *d)
 			tcp_fault_add(&all, f);
 	}
 	if (all.settings.set & FAULT_SET_SHARE && fault_unit(d->c->share, 0) >= all.settings.share)
-		return (struct tcp_fault){ 0 };
+		return (struct tcp_fault){};
 	all.settings.set &= ~(unsigned)(FAULT_SET_DUPLICATE | FAULT_SET_TRUNCATE);
 	return all;
 }
@@ -276,7 +276,7 @@ static void deliver_due(struct direction *d)
 		d->queued -= sizeof(*p) + p->len;
 		if (!p->len)
 			continue;
-		tcp_report_event(d, TCP_DELIVERED, p->seq, NULL, 0, 0);
+		tcp_report_event(d, TCP_DELIVERED, p->seq, nullptr, 0, 0);
 		deliver(d, p->bytes, p->len);
 	}
 }
@@ -304,7 +304,7 @@ static void pass_end(struct direction *d)
 
 	if (is_done(d) && !d->resets && !d->shut) {
 		d->shut = true;
-		tcp_report_event(d, TCP_CLOSED, 0, NULL, 0, (int)d->by);
+		tcp_report_event(d, TCP_CLOSED, 0, nullptr, 0, (int)d->by);
 		shutdown(d->to->fd, SHUT_WR);
 	}
 	if (d->shut && back->shut)
@@ -361,13 +361,13 @@ void tcp_advance(struct connection *c)
  */
 static bool splice_on(struct direction *d, size_t most)
 {
-	ssize_t got = splice(d->from->fd, NULL, tcp_process.pipe[1], NULL, most, SPLICE_F_NONBLOCK), put = 0;
+	ssize_t got = splice(d->from->fd, nullptr, tcp_process.pipe[1], nullptr, most, SPLICE_F_NONBLOCK), put = 0;
 	size_t left = got > 0 ? (size_t)got : 0;
 
 	d->resets |= got < 0 && errno == ECONNRESET;
 	d->passed += left;
 	d->in_bulk = left >= BULK_BYTES;
-	while (left && (put = splice(tcp_process.pipe[0], NULL, d->to->fd, NULL, left, SPLICE_F_NONBLOCK)) > 0)
+	while (left && (put = splice(tcp_process.pipe[0], nullptr, d->to->fd, nullptr, left, SPLICE_F_NONBLOCK)) > 0)
 		left -= (size_t)put;
 	opposite(d)->resets |= put < 0 && errno == ECONNRESET;
 	/* Drain the pipe. deliver detects a receiver that has gone. */

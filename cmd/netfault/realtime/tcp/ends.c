@@ -70,7 +70,7 @@ static const struct heap_order by_wake = { sizeof(struct connection *), wakes_ea
 void tcp_wake_at(struct connection *c, uint64_t at_ns)
 {
 	c->wake_ns = at_ns;
-	heap_put(&by_wake, NULL, tcp_process.timers, tcp_process.connections, c->place, &c);
+	heap_put(&by_wake, nullptr, tcp_process.timers, tcp_process.connections, c->place, &c);
 }
 
 void tcp_register_connection(struct connection *c)
@@ -97,7 +97,7 @@ void tcp_finish(struct connection *c, bool reset)
 	if (c->over)
 		return;
 	c->over = true;
-	heap_remove(&by_wake, NULL, tcp_process.timers, tcp_process.connections--, c->place);
+	heap_remove(&by_wake, nullptr, tcp_process.timers, tcp_process.connections--, c->place);
 	tcp_process.held -= c->held;
 	for (int i = 0; i < TCP_DIRS; i++) {
 		tcp_close_end(&c->end[i], reset);
@@ -114,7 +114,7 @@ void tcp_reset(struct direction *d, enum tcp_by by)
 {
 	if (d->c->over)
 		return;
-	tcp_report_event(d, TCP_RESET, 0, NULL, 0, (int)by);
+	tcp_report_event(d, TCP_RESET, 0, nullptr, 0, (int)by);
 	tcp_finish(d->c, true);
 }
 

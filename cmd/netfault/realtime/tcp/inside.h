@@ -72,8 +72,8 @@ struct connection {
 struct server {
 	struct tcp_state state;
 	struct buf faults, next_faults; /* arrays of struct tcp_fault: active, and waiting for their TCP_STATE */
-	struct addrinfo *hosts;         /* from the last lookup; NULL: a Unix socket */
-	struct lookup *lookup;          /* in flight, or NULL; the connections that wait for it come first */
+	struct addrinfo *hosts;         /* from the last lookup; nullptr: a Unix socket */
+	struct lookup *lookup;          /* in flight, or nullptr; the connections that wait for it come first */
 	bool fixed;                     /* `hosts` needs no further lookup */
 	struct connection *first;
 };

@@ -79,7 +79,7 @@ static void on_connection(void *owner)
 	struct proxies *all = s->all;
 
 	for (int i = 0; i < ACCEPTS_MAX; i++) {
-		int fd = accept4(s->listener.watch->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+		int fd = accept4(s->listener.watch->fd, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
 		struct tcp_command o = {
 			.what = TCP_ADD, .server = (uint32_t)(s - all->server), .connection = s->connections + 1,
 		};
@@ -96,7 +96,7 @@ static void on_connection(void *owner)
 
 static void record(struct proxies *all, const struct tcp_event *e, const char *bytes)
 {
-	static const char *const by[] = { NULL, [TCP_BY_LIMIT] = "limit", "reset", "crash" };
+	static const char *const by[] = { nullptr, [TCP_BY_LIMIT] = "limit", "reset", "crash" };
 	struct trace *trace = network_trace(&all->cluster->network);
 	char name[2 * WIRE_NAME_BYTES_MAX];
 	size_t len = (size_t)snprintf(name, sizeof(name), "%s.%ju", e->server, (uintmax_t)e->connection);
@@ -112,7 +112,7 @@ static void record(struct proxies *all, const struct tcp_event *e, const char *b
 	else if (e->kind == TCP_DELIVERED)
 		trace_deliver(trace, all->run->now_ns, link, e->seq, 1);
 	else if (e->kind == TCP_CONNECTED)
-		trace_connection(trace, all->run->now_ns, TRACE_CONNECT, link, NULL);
+		trace_connection(trace, all->run->now_ns, TRACE_CONNECT, link, nullptr);
 	else
 		trace_connection(trace, all->run->now_ns, e->kind == TCP_CLOSED ? TRACE_CLOSE : TRACE_RESET, link,
 				 e->kind == TCP_FAILED ? tcp_error_text(e->why) : by[e->why]);
@@ -122,7 +122,7 @@ static struct server *find(struct proxies *all, const char *name)
 {
 	struct router_end *e = names_find(&all->ends->names, name, strlen(name));
 
-	return e && e->ops == &server_ops ? server_of(e) : NULL;
+	return e && e->ops == &server_ops ? server_of(e) : nullptr;
 }
 
 /* Reads up to EVENTS_MAX waiting events. Returns false if the worker has exited. */
@@ -139,7 +139,7 @@ static bool receive_events(struct worker *w)
 
 		if (got <= 0)
 			return got < 0 && (errno == EAGAIN || errno == EINTR);
-		s = e.kind == TCP_FAILED ? find(all, e.server) : NULL;
+		s = e.kind == TCP_FAILED ? find(all, e.server) : nullptr;
 		if (s && !s->warned) {
 			s->warned = true;
 			warn("server '%s': cannot connect to '%s': %s", e.server, s->is.server, tcp_error_text(e.why));
@@ -222,7 +222,7 @@ void proxies_send_faults(struct proxies *all)
 		send_state(server_of(&all->ends->proxy[i]->end));
 }
 
-/* Returns NULL, or why the proxy cannot listen. */
+/* Returns nullptr, or why the proxy cannot listen. */
 static const char *open_listener(struct server *s)
 {
 	const char *why = listener_open(&s->listener, s->all->ports->loop, on_connection, s);
@@ -236,7 +236,7 @@ static const char *open_listener(struct server *s)
 static void refuse(struct server *s, bool down)
 {
 	struct proxies *all = s->all;
-	const char *why = NULL;
+	const char *why = nullptr;
 
 	if (down == s->is.refuses)
 		return;
@@ -280,7 +280,7 @@ static int forbidden(const struct tcp_worker_options *c, const struct tcp_state 
 {
 	const struct addrinfo want = { .ai_flags = strcmp(s->server.host, "localhost") ? AI_NUMERICHOST : 0 };
 	struct addrinfo *all;
-	int why = s->server.is_unix ? tcp_forbidden(c, s, NULL) : 0;
+	int why = s->server.is_unix ? tcp_forbidden(c, s, nullptr) : 0;
 
 	if (s->server.is_unix || getaddrinfo(s->server.host, s->server.port, &want, &all))
 		return why;
@@ -290,7 +290,7 @@ static int forbidden(const struct tcp_worker_options *c, const struct tcp_state 
 	return why;
 }
 
-/* Returns NULL, or why the proxy cannot listen. */
+/* Returns nullptr, or why the proxy cannot listen. */
 static const char *start_listening(struct server *s)
 {
 	struct listener *l = &s->listener;
@@ -310,7 +310,7 @@ static const char *start_listening(struct server *s)
 
 #define REFUSAL(all, ...) (snprintf((all)->why, sizeof((all)->why), __VA_ARGS__), (all)->why)
 
-/* Opens a proxy in a free slot. Returns NULL, or the reason for a refusal and its code. */
+/* Opens a proxy in a free slot. Returns nullptr, or the reason for a refusal and its code. */
 static const char *add(struct proxies *all, const struct net_tcp *o, enum wire_code *code)
 {
 	struct server *s = all->server;
@@ -338,7 +338,7 @@ static const char *add(struct proxies *all, const struct net_tcp *o, enum wire_c
 		return REFUSAL(all, "cannot listen at '%s': %s", listen, why ? why : "there are too many names");
 	}
 	watch_for(s->listener.watch, UV_READABLE);
-	return NULL;
+	return nullptr;
 }
 
 /* Resets its connections: after a normal close, a partial reply would look complete. */
@@ -373,7 +373,7 @@ const char *proxies_set(struct proxies *all, const struct net_tcp *o, enum wire_
 	if (all->cluster->network.trace)
 		trace_peer(network_trace(&all->cluster->network), all->run->now_ns, o->name, !o->server);
 	faults_apply_due(&all->cluster->faults);               /* traces the faults that ended, and updates the workers */
-	return NULL;
+	return nullptr;
 }
 
 /* --- Opening and closing --- */

@@ -12,7 +12,7 @@ union any { struct sockaddr any; struct sockaddr_in four; struct sockaddr_in6 si
 /* An IPv4 address is mapped to IPv6.  A wildcard counts as loopback, which is where a connection to it leads. */
 static struct tcp_place place(const struct address *a, const union any *at)
 {
-	struct tcp_place p = { 0 };
+	struct tcp_place p = {};
 	struct stat file;
 
 	if (!at)
@@ -33,15 +33,15 @@ static struct tcp_place place(const struct address *a, const union any *at)
 
 struct tcp_place tcp_place_of(const struct address *a, int listener)
 {
-	union any at = { .six = { 0 } };
+	union any at = { .six = {} };
 
 	getsockname(listener, &at.any, &(socklen_t){ sizeof(at) });
-	return place(a, a->is_unix ? NULL : &at);
+	return place(a, a->is_unix ? nullptr : &at);
 }
 
 int tcp_forbidden(const struct tcp_worker_options *c, const struct tcp_state *s, const struct addrinfo *host)
 {
-	struct tcp_place to = place(&s->server, host ? (const void *)host->ai_addr : NULL);
+	struct tcp_place to = place(&s->server, host ? (const void *)host->ai_addr : nullptr);
 
 	for (size_t i = 0; i < c->controls; i++)
 		if (!memcmp(&to, &c->control[i], sizeof(to)))

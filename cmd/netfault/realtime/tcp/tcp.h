@@ -92,7 +92,7 @@ struct tcp_worker_options {
 enum { TCP_TO_ITSELF = 1 << 16, TCP_TO_CONTROL };       /* above each errno */
 
 struct tcp_place tcp_place_of(const struct address *, int listener);
-/* Returns 0, TCP_TO_ITSELF or TCP_TO_CONTROL for one address of the server.  `host` is NULL for a Unix socket. */
+/* Returns 0, TCP_TO_ITSELF or TCP_TO_CONTROL for one address of the server.  `host` is nullptr for a Unix socket. */
 int tcp_forbidden(const struct tcp_worker_options *, const struct tcp_state *, const struct addrinfo *host);
 /* Describes one of those two, an errno, or an error of getaddrinfo, which is negative. */
 const char *tcp_error_text(int why);

@@ -38,7 +38,7 @@ struct tcp_process tcp_process;
 
 static void fail_connection(struct connection *c, int why)
 {
-	tcp_report_event(&c->dir[TCP_DOWN], TCP_FAILED, 0, NULL, 0, why);
+	tcp_report_event(&c->dir[TCP_DOWN], TCP_FAILED, 0, nullptr, 0, why);
 	tcp_finish(c, true);
 }
 
@@ -52,7 +52,7 @@ static void connect_next(struct connection *c, int why)
 	tcp_close_end(e, false);
 	for (size_t i = 0; host && i < c->tried; i++)
 		host = host->ai_next;
-	for (; host || (s->state.server.is_unix && !c->tried); host = host ? host->ai_next : NULL) {
+	for (; host || (s->state.server.is_unix && !c->tried); host = host ? host->ai_next : nullptr) {
 		c->tried++;
 		why = tcp_forbidden(tcp_process.options, &s->state, host);
 		if (!why && (e->fd = address_connect_begin(&s->state.server, host)) >= 0) {
@@ -88,7 +88,7 @@ static void *resolve_in_thread(void *lookup)
 {
 	resolve(lookup, 0);
 	(void)!write(tcp_process.found[1], &lookup, sizeof(lookup));
-	return NULL;
+	return nullptr;
 }
 
 /* Connects those that wait for the lookup, and frees it.  None waits if the server went down in the meantime. */
@@ -100,7 +100,7 @@ static void use_lookup(struct lookup *l)
 	if (s->lookup == l) {
 		unused = s->hosts;
 		s->hosts = l->hosts;
-		s->lookup = NULL;
+		s->lookup = nullptr;
 		s->fixed = !l->why && !strcmp(l->address.host, "localhost");
 		for (struct connection *c = s->first, *next; c && !c->tried; c = next) {
 			next = c->next;
@@ -120,7 +120,7 @@ static void start_lookup(struct server *s)
 
 	*l = (struct lookup){ .server = s, .address = s->state.server };
 	resolve(l, AI_NUMERICHOST);
-	if (l->why && !(why = pthread_create(&thread, NULL, resolve_in_thread, l))) {
+	if (l->why && !(why = pthread_create(&thread, nullptr, resolve_in_thread, l))) {
 		pthread_detach(thread);
 		return;
 	}
@@ -173,7 +173,7 @@ static void add_connection(struct server *s, uint64_t number, int fd)
 	c->end[TCP_UP].connected = true;
 	tcp_register_connection(c);
 	address_no_delay(fd);
-	tcp_report_event(&c->dir[TCP_UP], TCP_CONNECTED, 0, NULL, 0, 0);
+	tcp_report_event(&c->dir[TCP_UP], TCP_CONNECTED, 0, nullptr, 0, 0);
 	if (fd < 0)
 		fail_connection(c, EMFILE);     /* no descriptor was free to receive it */
 	apply_faults(c);
@@ -188,9 +188,9 @@ static void change(struct server *s, const struct tcp_state *state)
 	s->state = *state;
 	buf_release(&s->faults);
 	s->faults = s->next_faults;
-	s->next_faults = (struct buf){ 0 };
+	s->next_faults = (struct buf){};
 	if (state->down) {              /* another proxy may take the slot */
-		s->lookup = NULL;
+		s->lookup = nullptr;
 		s->fixed = false;
 	}
 	for (struct connection *c = s->first, *next; c; c = next) {
@@ -257,7 +257,7 @@ static int await(struct epoll_event *events)
 
 	/* epoll_wait has only millisecond resolution. */
 	if (due != UINT64_MAX)
-		ppoll(&ready, 1, &timeout, NULL);
+		ppoll(&ready, 1, &timeout, nullptr);
 	got = epoll_wait(tcp_process.epoll, events, EVENTS, due == UINT64_MAX ? -1 : 0);
 	if (got < 0 && errno != EINTR)
 		die(EXIT_SYSTEM, "cannot wait for connections: %s", strerror(errno));
@@ -268,7 +268,7 @@ static int await(struct epoll_event *events)
 [[noreturn]] void tcp_worker_run(const struct tcp_worker_options *options)
 {
 	struct epoll_event events[EVENTS];
-	struct end commands = { .fd = TCP_COMMANDS_FD }, found = { 0 };
+	struct end commands = { .fd = TCP_COMMANDS_FD }, found = {};
 	void *lookup;
 
 	tcp_process.options = options;

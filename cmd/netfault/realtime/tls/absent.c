@@ -13,12 +13,12 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *options, unsi
 					     struct buf *why)
 {
 	buf_puts(why, tls_unavailable());
-	return NULL;
+	return nullptr;
 }
 
 struct tls_credentials *tls_credentials_load_client(const struct net_tls *options, const struct tls_credentials *former, struct buf *why)
 {
-	return tls_credentials_load(options, 0, NULL, why);
+	return tls_credentials_load(options, 0, nullptr, why);
 }
 
 struct tls_credentials *tls_credentials_retain(struct tls_credentials *credentials)

@@ -23,7 +23,7 @@ unsigned tls_files_watched(const struct net_tls *o)
 static char *choose_path(const struct net_tls *o, enum net_tls_file f)
 {
 	const char *certificate = o->path[NET_TLS_CERTIFICATE];
-	struct buf path = { 0 };
+	struct buf path = {};
 
 	if (o->path[f] || f == NET_TLS_KEY)
 		buf_puts(&path, o->path[f] ? o->path[f] : certificate);
@@ -58,11 +58,11 @@ static bool has_room(const char *path, uint64_t file_bytes, uint64_t copies, str
 	return fits;
 }
 
-/* Returns NULL, or the cause of a failure. */
+/* Returns nullptr, or the cause of a failure. */
 static const char *read_file(struct tls_file *file)
 {
 	FILE *in = fopen(file->path, "re");
-	const char *fault = NULL;
+	const char *fault = nullptr;
 
 	if (!in)
 		return strerror(errno);
@@ -81,7 +81,7 @@ bool tls_files_read(struct tls_file file[NET_TLS_FILES], const struct net_tls *o
 		    struct buf *why)
 {
 	for (enum net_tls_file f = 0; f < NET_TLS_FILES; f++) {
-		const char *fault = NULL;
+		const char *fault = nullptr;
 
 		file[f].path = choose_path(o, f);
 		if (!has_room(file[f].path, set & 1U << f ? size_of(file[f].path) : former[f].text.len, COPIES_TO_READ, why))

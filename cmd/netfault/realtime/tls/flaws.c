@@ -29,7 +29,7 @@ void flaws_release(struct flaws *all)
 
 static bool applies(const struct flaw *f)
 {
-	const time_t now = time(NULL);
+	const time_t now = time(nullptr);
 
 	return f->from <= now && now < f->until;
 }
@@ -47,7 +47,7 @@ const struct flaw *flaws_first(const struct flaws *all, enum flaw_kind least, co
 	for (size_t i = 0; i < all->count; i++)
 		if (all->at[i].kind >= least && applies(&all->at[i]) && !(known && (all->at[i].is_revocation || has_text(known, all->at[i].text))))
 			return &all->at[i];
-	return NULL;
+	return nullptr;
 }
 
 bool flaws_include(const struct flaws *all, enum flaw_kind kind)
@@ -62,12 +62,12 @@ const char *flaws_obstacle(const struct flaws *all)
 {
 	if (flaws_include(all, FLAW_DATES))
 		return "its certificate has expired or is not valid yet";
-	return flaws_include(all, FLAW_PURPOSE) ? "its certificate is not valid for a server" : NULL;
+	return flaws_include(all, FLAW_PURPOSE) ? "its certificate is not valid for a server" : nullptr;
 }
 
 static bool is_logged(const struct buf *logged, const char *text)
 {
-	for (const char *line = NULL; (line = buf_next_string(logged, line));)
+	for (const char *line = nullptr; (line = buf_next_string(logged, line));)
 		if (!strcmp(line, text))
 			return true;
 	return false;
@@ -75,7 +75,7 @@ static bool is_logged(const struct buf *logged, const char *text)
 
 void flaws_log(const struct flaws *all, struct buf *logged)
 {
-	struct buf current = { 0 };
+	struct buf current = {};
 
 	for (const struct flaw *f = all->at; f && f < all->at + all->count; f++) {
 		if (!applies(f) || is_logged(&current, f->text))

@@ -32,17 +32,17 @@ struct flaws {
 };
 
 /* Adds a flaw that always applies, unless the caller narrows its period.  The result is valid until the next call. */
-__attribute__((format(printf, 3, 4)))
+[[gnu::format(printf, 3, 4)]]
 struct flaw *flaws_add(struct flaws *, enum flaw_kind, const char *format, ...);
 void flaws_release(struct flaws *);
 
 /*
- * Returns the first flaw that applies now and whose kind is at least `least`, or NULL.  With `known`, it skips those that must
+ * Returns the first flaw that applies now and whose kind is at least `least`, or nullptr.  With `known`, it skips those that must
  * not keep new files from replacing these: the flaws that apply there too, and those that a revocation has caused.
  */
 const struct flaw *flaws_first(const struct flaws *, enum flaw_kind least, const struct flaws *known);
 bool flaws_include(const struct flaws *, enum flaw_kind);
-/* Returns why remote clients refuse the own certificate now, without any path, or NULL. */
+/* Returns why remote clients refuse the own certificate now, without any path, or nullptr. */
 const char *flaws_obstacle(const struct flaws *);
 /* Logs the flaws that apply now, except those in `logged`.  Then replaces `logged` with their texts. */
 void flaws_log(const struct flaws *, struct buf *logged);

@@ -12,7 +12,7 @@ static struct handshaker_step *pop(struct linked_queue *queue)
 	return step;
 }
 
-/* Call with the lock held.  Returns NULL once the thread is to exit. */
+/* Call with the lock held.  Returns nullptr once the thread is to exit. */
 static struct handshaker_step *await_step(struct handshaker *h)
 {
 	for (;;) {
@@ -20,7 +20,7 @@ static struct handshaker_step *await_step(struct handshaker *h)
 			if (h->waiting[urgency].first)
 				return pop(&h->waiting[urgency]);
 		if (h->is_stopping)
-			return NULL;
+			return nullptr;
 		pthread_cond_wait(&h->has_work, &h->lock);
 	}
 }
@@ -38,7 +38,7 @@ static void *run_steps(void *handshaker)
 		is_stopping = h->is_stopping;
 		pthread_mutex_unlock(&h->lock);
 		if (!step)
-			return NULL;
+			return nullptr;
 		step->result = is_stopping ? TLS_FAILED : tls_handshake(step->stream);
 		pthread_mutex_lock(&h->lock);
 		linked_queue_append(&h->done, &step->link);
@@ -84,5 +84,5 @@ void handshaker_stop(struct handshaker *h)
 	h->is_stopping = true;
 	pthread_mutex_unlock(&h->lock);
 	pthread_cond_signal(&h->has_work);
-	pthread_join(h->thread, NULL);
+	pthread_join(h->thread, nullptr);
 }

@@ -35,7 +35,7 @@ struct handshaker {
 /* The loop calls `on_done`, with the owner as its handle's data, when there are steps to collect.  Exits on failure. */
 void handshaker_start(struct handshaker *, uv_loop_t *, uv_async_cb on_done, void *owner);
 void handshaker_submit(struct handshaker *, struct handshaker_step *, enum handshaker_urgency);
-/* Returns a finished step, or NULL. */
+/* Returns a finished step, or nullptr. */
 struct handshaker_step *handshaker_collect(struct handshaker *);
 /* Ends the thread.  The remaining steps fail, and must still be collected. */
 void handshaker_stop(struct handshaker *);

@@ -36,7 +36,7 @@ static bool parse_hash(unsigned char *hash, const char *hex)
 {
 	size_t len;
 
-	return !sodium_hex2bin(hash, TLS_KEY_HASH_BYTES, hex, strlen(hex), NULL, &len, NULL) && len == TLS_KEY_HASH_BYTES;
+	return !sodium_hex2bin(hash, TLS_KEY_HASH_BYTES, hex, strlen(hex), nullptr, &len, nullptr) && len == TLS_KEY_HASH_BYTES;
 }
 
 static void add_name(struct revocations *list, const struct revoked_name *entry)
@@ -47,14 +47,14 @@ static void add_name(struct revocations *list, const struct revoked_name *entry)
 
 static const char *parse_revocation(struct revocations *list, char *line)
 {
-	struct revoked_name entry = { 0 };
+	struct revoked_name entry = {};
 	char *rest;
 	const char *keyword = strtok_r(line, BLANKS, &rest);
-	const char *name = strtok_r(NULL, BLANKS, &rest);
-	const char *hash = strtok_r(NULL, BLANKS, &rest);
+	const char *name = strtok_r(nullptr, BLANKS, &rest);
+	const char *hash = strtok_r(nullptr, BLANKS, &rest);
 	const char *fault;
 
-	if (strcasecmp(keyword, "revoked") != 0 || !name || (hash && !parse_hash(entry.exempt, hash)) || strtok_r(NULL, BLANKS, &rest))
+	if (strcasecmp(keyword, "revoked") != 0 || !name || (hash && !parse_hash(entry.exempt, hash)) || strtok_r(nullptr, BLANKS, &rest))
 		return "the line must be 'revoked NAME' in ASCII, and the SHA-256 of a new key may follow; a comment starts with #";
 	fault = client_name_parse(wire_text_of(name), entry.name);
 	entry.tag = tls_name_tag(entry.name);
@@ -74,7 +74,7 @@ static bool is_heading_of_list(const char *line)
 	       wire_text_starts(wire_text_of(line), wire_text_of("No Revoked Certificates."));
 }
 
-/* Returns NULL, or why the line is invalid.  PEM allows any other text between certificates. */
+/* Returns nullptr, or why the line is invalid.  PEM allows any other text between certificates. */
 static const char *parse_line(struct revocations *list, enum place *place, char *line, size_t len)
 {
 	const bool is_complete = line[len - 1] == '\n';
@@ -91,15 +91,15 @@ static const char *parse_line(struct revocations *list, enum place *place, char 
 	if (strstr(line, "-----END "))
 		*place = AFTER_BLOCK;
 	if (!strcasestr(line, "revok") || is_heading_of_list(line) || (*place == IN_BLOCK && is_blank(line + strspn(line, BASE64))))
-		return NULL;
+		return nullptr;
 	return is_complete ? parse_revocation(list, line) : "the revocation may be truncated: end the line with a newline";
 }
 
 const char *revocations_parse(struct revocations *list, struct wire_text text, size_t *line_number)
 {
 	enum place place = BEFORE_BLOCKS;
-	struct buf line = { 0 };
-	const char *fault = NULL;
+	struct buf line = {};
+	const char *fault = nullptr;
 
 	*line_number = 0;
 	for (size_t at = 0, len; !fault && at < text.len; at += len) {
@@ -167,7 +167,7 @@ static uint32_t compute_checksum(const struct revoked_name *name, size_t names, 
 
 	if (!names && !serials)
 		return 0;
-	crypto_generichash_init(&state, NULL, 0, sizeof(digest));
+	crypto_generichash_init(&state, nullptr, 0, sizeof(digest));
 	for (size_t i = 0; i < names; i++) {
 		crypto_generichash_update(&state, (const void *)name[i].name, sizeof(name[i].name));
 		crypto_generichash_update(&state, name[i].exempt, sizeof(name[i].exempt));
@@ -182,8 +182,8 @@ void revocations_finish(struct revocations *list)
 {
 	list->names = sort_unique(list->name, list->names, sizeof(*list->name), by_name);
 	list->serials = sort_unique(list->serial, list->serials, sizeof(*list->serial), by_tag);
-	list->names_checksum = compute_checksum(list->name, list->names, NULL, 0);
-	list->serials_checksum = compute_checksum(NULL, 0, list->serial, list->serials);
+	list->names_checksum = compute_checksum(list->name, list->names, nullptr, 0);
+	list->serials_checksum = compute_checksum(nullptr, 0, list->serial, list->serials);
 	if (list->names)
 		qsort(list->name, list->names, sizeof(*list->name), by_tag);
 }
@@ -191,7 +191,7 @@ void revocations_finish(struct revocations *list)
 /* Returns the position of the first line with this tag, or the number of lines. */
 static size_t find_name(const struct revocations *list, uint64_t tag)
 {
-	const struct revoked_name *line = list->names ? bsearch(&tag, list->name, list->names, sizeof(*list->name), by_tag) : NULL;
+	const struct revoked_name *line = list->names ? bsearch(&tag, list->name, list->names, sizeof(*list->name), by_tag) : nullptr;
 
 	if (!line)
 		return list->names;

@@ -44,10 +44,10 @@ struct revocations {
 	uint64_t *anchor;               /* follow from the serial numbers, so they are not counted or compared */
 	size_t anchors, anchor_room;
 	uint32_t names_checksum, serials_checksum;      /* 0 only for an empty array */
-	struct revocations *kept;       /* those that only earlier versions of the file had, or NULL */
+	struct revocations *kept;       /* those that only earlier versions of the file had, or nullptr */
 };
 
-/* Accepts NULL. */
+/* Accepts nullptr. */
 static inline size_t revocations_count(const struct revocations *list)
 {
 	return list ? list->names + list->serials : 0;
@@ -57,7 +57,7 @@ uint64_t tls_tag(uint64_t seed, const void *bytes, size_t len);
 /* Ignores case. */
 uint64_t tls_name_tag(const char *name);
 
-/* Adds the `revoked` lines of a text.  Returns NULL, or what is wrong with line *line_number. */
+/* Adds the `revoked` lines of a text.  Returns nullptr, or what is wrong with line *line_number. */
 const char *revocations_parse(struct revocations *, struct wire_text, size_t *line_number);
 void revocations_add_serial(struct revocations *, uint64_t tag);
 void revocations_add_anchor(struct revocations *, uint64_t tag);

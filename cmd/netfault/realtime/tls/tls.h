@@ -36,7 +36,7 @@ static inline enum net_tls_file tls_file_of(enum tls_authority a)
 struct tls_credentials;
 struct tls_stream;
 
-/* Returns NULL, or why this build has no TLS. */
+/* Returns nullptr, or why this build has no TLS. */
 const char *tls_unavailable(void);
 
 /* A client's certificate is checked under this name, which no host can have. */
@@ -47,27 +47,27 @@ static inline bool tls_is_client(const char *name)
 
 /*
  * Reads the files in `set`, and takes the others from `former`.  Its revocations stay in force, unless all files are read.
- * Returns NULL and appends to `why` if the files are unusable.  It may run on any thread.
+ * Returns nullptr and appends to `why` if the files are unusable.  It may run on any thread.
  */
 struct tls_credentials *tls_credentials_load(const struct net_tls *, unsigned set, const struct tls_credentials *former,
 					     struct buf *why);
 /* The same for a client that is about to connect.  It omits the clients' authority and the search for flaws. */
 struct tls_credentials *tls_credentials_load_client(const struct net_tls *, const struct tls_credentials *former, struct buf *why);
-/* These two count references, on one thread only.  The second accepts NULL. */
+/* These two count references, on one thread only.  The second accepts nullptr. */
 struct tls_credentials *tls_credentials_retain(struct tls_credentials *);
 void tls_credentials_release(struct tls_credentials *);
 const struct tls_summary *tls_summary(const struct tls_credentials *);
 
-/* `server` is the name that an outgoing connection requires, or NULL for an accepted one.  The caller keeps the socket. */
+/* `server` is the name that an outgoing connection requires, or nullptr for an accepted one.  The caller keeps the socket. */
 struct tls_stream *tls_stream_new(struct tls_credentials *, enum tls_authority, int fd, const char *server);
-void tls_stream_free(struct tls_stream *);      /* accepts NULL */
+void tls_stream_free(struct tls_stream *);      /* accepts nullptr */
 enum tls_progress tls_handshake(struct tls_stream *);
 /*
  * Call before any data.  If the credentials were replaced meanwhile, verifies the certificate again with these.
  * Also refuses a host whose certificate is revoked, or is not valid for a server.
  */
 bool tls_confirm(struct tls_stream *, const struct tls_credentials *);
-/* Returns the reason for a failure in TLS itself, or NULL if the connection has only ended. */
+/* Returns the reason for a failure in TLS itself, or nullptr if the connection has only ended. */
 const char *tls_error(const struct tls_stream *);
 
 void tls_identify(const struct tls_stream *, struct tls_identity *);

@@ -44,7 +44,7 @@ static void record(struct replica *r, enum campaign_event event, const struct re
 	c->at_ns = r->scene->next.at_ns;
 	c->epoch = epoch;
 	c->peer = peer;
-	c->loss = NULL;
+	c->loss = nullptr;
 }
 
 void campaign_process_started(struct replica *r)
@@ -105,9 +105,9 @@ void campaign_sent(struct replica *src, const struct replica *dest, const struct
 	int order = epoch_compare(src->epoch, src->campaign.epoch);
 
 	if (order >= 0 && src->role == ROLE_LEADER)
-		record(src, CAMPAIGN_LED, NULL, src->epoch);
+		record(src, CAMPAIGN_LED, nullptr, src->epoch);
 	else if (order > 0 && src->role == ROLE_CANDIDATE)
-		record(src, CAMPAIGN_CANDIDATE, NULL, src->epoch);
+		record(src, CAMPAIGN_CANDIDATE, nullptr, src->epoch);
 	else if (order > 0 && is_vote(m))
 		record(src, CAMPAIGN_VOTED, dest, epoch_of(src->scene, m));
 }

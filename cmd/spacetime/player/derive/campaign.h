@@ -28,13 +28,13 @@ struct campaign {
 	uint64_t at_ns;
 	struct epoch epoch;
 	const struct replica *peer;
-	const char *loss;               /* how a heartbeat of the peer has been lost since, or NULL */
+	const char *loss;               /* how a heartbeat of the peer has been lost since, or nullptr */
 	const struct replica *predecessor;      /* the sender of the last handover */
 };
 
 void campaign_process_started(struct replica *);
 void campaign_process_died(struct replica *);
-/* These take the fate of any message.  `src` is NULL unless the sender is a node. */
+/* These take the fate of any message.  `src` is nullptr unless the sender is a node. */
 void campaign_delivered(const struct replica *src, struct replica *dest, const struct fieldset *);
 void campaign_corrupted(struct replica *dest);
 /* `how` is a constant, such as "in the partition". */

@@ -15,7 +15,7 @@ struct replica *derive_find_node(const struct derivation *d, struct wire_text na
 {
 	uint32_t i = numbering_find(&d->names, hash_name(name));
 
-	return i == INDEX_NONE ? NULL : d->node[i];
+	return i == INDEX_NONE ? nullptr : d->node[i];
 }
 
 void derive_add_node(struct derivation *d, struct wire_text name, int process)
@@ -36,7 +36,7 @@ static struct fragments *open_link(struct derivation *d, struct trace_link link)
 
 	MUST_RESERVE(d->fragments, d->link_room, (size_t)i + 1);
 	if (i == count)
-		d->fragments[i] = (struct fragments){ 0 };
+		d->fragments[i] = (struct fragments){};
 	return &d->fragments[i];
 }
 

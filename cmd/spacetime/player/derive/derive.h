@@ -15,7 +15,7 @@ struct derivation {
 };
 
 void derive_add_node(struct derivation *, struct wire_text name, int process);
-/* Returns NULL if the name is not a node's. */
+/* Returns nullptr if the name is not a node's. */
 struct replica *derive_find_node(const struct derivation *, struct wire_text name);
 
 void derive_sent(struct derivation *, struct wire_text src, struct wire_text dest, const struct fieldset *body);

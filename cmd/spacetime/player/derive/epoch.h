@@ -8,7 +8,7 @@
 /* Round 0 means none. */
 struct epoch {
 	uint64_t round;
-	const char *proposer;           /* from scene_text; NULL in a term */
+	const char *proposer;           /* from scene_text; nullptr in a term */
 };
 
 /* Parses the field as a term, 2, or as a ballot, [2,"n1"]. */

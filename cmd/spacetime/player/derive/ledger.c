@@ -21,7 +21,7 @@ struct column *ledger_column(const struct ledger *l, uint64_t index)
 
 	LEDGER_FOR_EACH(column, l, index, index)
 		return column;
-	return NULL;
+	return nullptr;
 }
 
 static struct column *add_column(struct ledger *l, uint64_t index)
@@ -53,7 +53,7 @@ struct entry *ledger_entry(struct ledger *l, uint64_t index, struct epoch epoch)
 	struct entry *entry;
 
 	if (index == 0 || index > WIRE_NUMBER_MAX || epoch.round == 0)
-		return NULL;
+		return nullptr;
 	if (!column)
 		column = add_column(l, index);
 	entry = ledger_find(column, epoch);
@@ -70,7 +70,7 @@ struct cell *ledger_cell(struct ledger *l, struct column *column, uint32_t membe
 	if (!MEMORY_RESERVE(&l->scene->memory, column->cell, column->cell_room, member + 1))
 		die_of_memory(member * sizeof *column->cell);
 	while (column->cell_count <= member)
-		column->cell[column->cell_count++] = (struct cell){ 0 };
+		column->cell[column->cell_count++] = (struct cell){};
 	return &column->cell[member];
 }
 
@@ -117,7 +117,7 @@ static const char *summarize(struct scene *s, struct wire_value command)
 struct command ledger_parse_command(struct scene *s, struct wire_value json)
 {
 	if (json.kind == WIRE_ABSENT)
-		return (struct command){ 0 };
+		return (struct command){};
 	return (struct command){
 		.summary = summarize(s, json),
 		.excerpt = scene_excerpt(s, json.json, EXCERPT_BYTES),

@@ -9,7 +9,7 @@
 
 #include "cmd/spacetime/player/derive/epoch.h"
 
-/* The texts are NULL until a message carries the command. */
+/* The texts are nullptr until a message carries the command. */
 struct command {
 	const char *summary;            /* such as "x=1" */
 	const char *excerpt;            /* of its JSON */
@@ -20,7 +20,7 @@ struct entry {
 	struct column *column;
 	struct epoch epoch;
 	struct command command;
-	struct entry *previous;         /* Raft: in every log that has this entry; NULL if unknown */
+	struct entry *previous;         /* Raft: in every log that has this entry; nullptr if unknown */
 	struct entry *rival;            /* the next entry of the column */
 };
 
@@ -32,7 +32,7 @@ struct leader_entry {
 };
 
 struct cell {
-	struct entry *entry;            /* NULL: unknown */
+	struct entry *entry;            /* nullptr: unknown */
 	bool is_proven;
 	bool is_durable;
 };
@@ -40,7 +40,7 @@ struct cell {
 struct column {
 	uint64_t index;
 	struct entry *entries;
-	struct entry *committed;        /* NULL: unknown */
+	struct entry *committed;        /* nullptr: unknown */
 	struct leader_entry *leaders;
 	struct cell *cell;              /* by member */
 	uint32_t cell_count, cell_room;
@@ -56,11 +56,11 @@ struct ledger {
 
 /* Returns the position of the first column with at least this index. */
 uint32_t ledger_position(const struct ledger *, uint64_t index);
-/* Returns NULL if the index was never mentioned. */
+/* Returns nullptr if the index was never mentioned. */
 struct column *ledger_column(const struct ledger *, uint64_t index);
-/* Returns NULL if the entry was never mentioned. */
+/* Returns nullptr if the entry was never mentioned. */
 struct entry *ledger_find(const struct column *, struct epoch);
-/* Finds or adds an entry.  Returns NULL if the index or the epoch cannot occur in a log. */
+/* Finds or adds an entry.  Returns nullptr if the index or the epoch cannot occur in a log. */
 struct entry *ledger_entry(struct ledger *, uint64_t index, struct epoch);
 /* The result is valid until the next call for this column. */
 struct cell *ledger_cell(struct ledger *, struct column *, uint32_t member);

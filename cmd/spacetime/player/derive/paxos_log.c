@@ -54,14 +54,14 @@ static void learn_values(struct ledger *ledger, uint64_t slot, struct epoch ball
 			learn_proposal(ledger, slot++, ballot, value);
 }
 
-/* Returns the next proposal that a promise reports, or NULL. */
+/* Returns the next proposal that a promise reports, or nullptr. */
 static struct entry *next_reported(struct ledger *ledger, struct wire_walk *walk)
 {
 	struct wire_value json;
 	struct fieldset f;
 
 	if (!wire_walk_next(walk, &json))
-		return NULL;
+		return nullptr;
 	fieldset_parse(&f, json.json);
 	return learn_proposal(ledger, fieldset_number(&f, "slot"), epoch_parse(ledger->scene, &f, "ballot"), fieldset_get(&f, "value"));
 }

@@ -27,10 +27,10 @@ static struct epoch term_of(const struct fieldset *m, const char *name)
 
 static struct entry *find_leader_entry(const struct column *column, uint64_t term)
 {
-	for (const struct leader_entry *l = column ? column->leaders : NULL; l; l = l->next)
+	for (const struct leader_entry *l = column ? column->leaders : nullptr; l; l = l->next)
 		if (l->term == term)
 			return l->entry;
-	return NULL;
+	return nullptr;
 }
 
 /* Records an entry of the leader's log, so that a match_index of that term can be resolved. */
@@ -58,7 +58,7 @@ static bool is_proven(struct replica *r, const struct entry *entry, bool is_dura
 /* Figure 2, AppendEntries rule 3: a conflicting entry was deleted with all that followed it. */
 static void delete_conflicts(struct replica *r, struct entry *last)
 {
-	const struct entry *conflict = NULL;
+	const struct entry *conflict = nullptr;
 
 	for (const struct entry *entry = last; entry && !is_proven(r, entry, false); entry = entry->previous) {
 		const struct entry *held = replica_cell(r, entry->column).entry;
@@ -142,7 +142,7 @@ static void sent_vote(struct replica *r, const struct replica *candidate, struct
 
 /* --- Replication --- */
 
-/* Adds the message's entries to the ledger.  `leader` is NULL if its log may have changed since it wrote the message. */
+/* Adds the message's entries to the ledger.  `leader` is nullptr if its log may have changed since it wrote the message. */
 static void learn_entries(struct ledger *ledger, struct replica *leader, uint64_t term, const struct fieldset *m)
 {
 	uint64_t index = fieldset_number(m, "prev_log_index");
@@ -242,7 +242,7 @@ void raft_log_sent(struct replica *r, const struct replica *dest, const struct f
 	/* The message has waited for a slow link or disk, and no longer describes its sender. */
 	if (term.round < r->epoch.round) {
 		if (fieldset_has_type(m, "append_entries"))
-			learn_entries(r->ledger, NULL, term.round, m);
+			learn_entries(r->ledger, nullptr, term.round, m);
 		return;
 	}
 	if (fieldset_has_type(m, "append_entries"))

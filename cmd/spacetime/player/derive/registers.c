@@ -15,7 +15,7 @@ struct proposal {
 struct acceptor {
 	const struct replica *node;
 	struct epoch promised;
-	struct proposal accepted;       /* the value is NULL if it is unknown, and "nothing" without a ballot */
+	struct proposal accepted;       /* the value is nullptr if it is unknown, and "nothing" without a ballot */
 	const char *chosen;
 	bool is_durable, is_unproven;
 	struct epoch own_ballot;        /* its latest as a proposer */
@@ -107,14 +107,14 @@ static struct fact_value describe_role(const struct acceptor *a)
 		return (struct fact_value){ .text = { "proposer", epoch_title(s, a->proposing) }, .colour = epoch_colour(s, a->proposing) };
 	if (a->has_replied && a->promised.round > 0)
 		return (struct fact_value){ .text = { "acceptor", epoch_title(s, a->promised) }, .colour = epoch_colour(s, a->promised) };
-	return (struct fact_value){ 0 };
+	return (struct fact_value){};
 }
 
 static void publish(const struct instance *instance, const struct acceptor *a)
 {
 	struct scene *s = a->node->scene;
 	struct fact_value value = {
-		.text = { NULL, describe(s, &a->accepted), a->chosen },
+		.text = { nullptr, describe(s, &a->accepted), a->chosen },
 		.number = epoch_colour(s, a->promised),
 		.is_unproven = a->is_unproven,
 	};
@@ -149,7 +149,7 @@ static bool vote(struct acceptor *a, struct epoch ballot, bool is_durable)
 	if (!a->is_unproven && epoch_compare(ballot, a->promised) < 0)
 		return false;
 	if (a->is_unproven)
-		a->accepted = (struct proposal){ 0 };
+		a->accepted = (struct proposal){};
 	a->promised = ballot;
 	a->is_durable = is_durable;
 	a->is_unproven = false;
@@ -312,7 +312,7 @@ void registers_crash(struct registers *table, const struct replica *node)
 		if (!a)
 			continue;
 		a->is_unproven |= !a->is_durable;
-		a->proposing = (struct epoch){ 0 };
+		a->proposing = (struct epoch){};
 		a->has_replied = false;
 		publish(&table->instance[i], a);
 	}

@@ -30,18 +30,18 @@ bool replica_connect(struct replica *a, struct replica *b)
 static void show_log_roles(const struct replica *r)
 {
 	if (r->process != SCENE_HIDDEN)
-		scene_set(r->scene, FACT_ROLE_VIEW, 0, 0, (struct fact_value){ 0 });
+		scene_set(r->scene, FACT_ROLE_VIEW, 0, 0, (struct fact_value){});
 }
 
 bool replica_set_role(struct replica *r, enum role role, struct epoch epoch)
 {
-	static const char *const names[] = { NULL, "follower", "pre-candidate", "candidate", "leader" };
+	static const char *const names[] = { nullptr, "follower", "pre-candidate", "candidate", "leader" };
 	struct fact_value value = { .text = { names[role] } };
 
 	if (role == r->role && epoch_compare(epoch, r->epoch) == 0)
 		return false;
 	if (epoch_compare(epoch, r->epoch) != 0)
-		r->voted_for = role == ROLE_CANDIDATE ? r : NULL;
+		r->voted_for = role == ROLE_CANDIDATE ? r : nullptr;
 	r->role = role;
 	r->epoch = epoch;
 	if (epoch.round > 0)
@@ -79,7 +79,7 @@ struct cell replica_cell(struct replica *r, struct column *column)
 static void publish_cell(struct replica *r, struct column *column)
 {
 	struct cell cell = replica_cell(r, column);
-	struct fact_value value = { 0 };
+	struct fact_value value = {};
 
 	if (cell.entry) {
 		value.text[0] = epoch_name(r->scene, cell.entry->epoch);
@@ -100,7 +100,7 @@ void replica_set_cell(struct replica *r, struct column *column, struct cell cell
 	if (cell.entry && column->index > r->last_index)
 		r->last_index = column->index;
 	if (cell.entry && cell.entry != old.entry && r->process != SCENE_HIDDEN) {
-		scene_reveal_index(r->scene, column->index, old.entry != NULL);
+		scene_reveal_index(r->scene, column->index, old.entry != nullptr);
 		show_log_roles(r);
 	}
 	if (cell.entry != old.entry || cell.is_proven != old.is_proven)
@@ -145,7 +145,7 @@ void replica_truncate(struct replica *r, uint64_t first)
 	struct column *column;
 
 	LEDGER_FOR_EACH(column, r->ledger, first, r->last_index)
-		replica_set_cell(r, column, (struct cell){ 0 });
+		replica_set_cell(r, column, (struct cell){});
 	if (r->last_index >= first)
 		r->last_index = first - 1;
 	if (r->commit >= first)
@@ -165,7 +165,7 @@ void replicas_learn_command(struct ledger *l, struct entry *entry, struct comman
 const char *replica_summary(struct replica *r, uint64_t index)
 {
 	struct column *column = ledger_column(r->ledger, index);
-	const struct entry *entry = column ? replica_cell(r, column).entry : NULL;
+	const struct entry *entry = column ? replica_cell(r, column).entry : nullptr;
 
 	return entry && entry->command.summary ? entry->command.summary : "an unknown command";
 }
@@ -230,7 +230,7 @@ void replica_crash(struct replica *r)
 {
 	struct column *column;
 
-	replica_set_role(r, ROLE_UNKNOWN, (struct epoch){ 0 });
+	replica_set_role(r, ROLE_UNKNOWN, (struct epoch){});
 	r->announced_commit = 0;
 	if (!r->ledger)
 		return;
@@ -241,7 +241,7 @@ void replica_crash(struct replica *r)
 
 void replica_wipe(struct replica *r)
 {
-	replica_set_role(r, ROLE_UNKNOWN, (struct epoch){ 0 });
+	replica_set_role(r, ROLE_UNKNOWN, (struct epoch){});
 	r->is_not_acceptor = r->incarnation != 0;
 	if (r->ledger)
 		replica_truncate(r, 1);

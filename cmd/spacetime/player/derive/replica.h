@@ -18,7 +18,7 @@ struct replica {
 	struct scene *scene;
 	const char *name;
 	int process;                    /* or SCENE_HIDDEN */
-	struct ledger *ledger;          /* NULL until the node's first message of Raft or Paxos */
+	struct ledger *ledger;          /* nullptr until the node's first message of Raft or Paxos */
 	uint32_t member;                /* in the ledger */
 	uint64_t incarnation;           /* identifies the data directory */
 	enum role role;
@@ -27,7 +27,7 @@ struct replica {
 	struct campaign campaign;
 	uint64_t commit;
 	uint64_t last_index;            /* no later cell has an entry */
-	const struct replica *voted_for;        /* Raft: in this term; NULL if unknown */
+	const struct replica *voted_for;        /* Raft: in this term; nullptr if unknown */
 	uint64_t announced_commit;      /* Raft: by the leader of announced_term */
 	uint64_t announced_term;
 	bool is_not_acceptor;           /* Paxos */

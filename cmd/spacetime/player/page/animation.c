@@ -67,7 +67,7 @@ static void write_process(const struct film *f, const struct process *p)
 {
 	film_open(f, p->x, p->y, 0);
 	if (p->is_node) {
-		write_node(f, p, "hollow", NULL, NULL);
+		write_node(f, p, "hollow", nullptr, nullptr);
 	} else {
 		film_box(f, "hollow", -14, 94, 28, 4);
 		film_text(f, "", 0, 5, 90, p->name);
@@ -122,7 +122,7 @@ static void write_status(const struct film *f, const struct fact *status)
 	if (!film_open_fact(f, status, node->x, node->y, 0))
 		return;
 	if (status->value.number) {
-		write_node(f, node, "down", status->value.text[0], NULL);
+		write_node(f, node, "down", status->value.text[0], nullptr);
 	} else {
 		film_box(f, "down", -LAYOUT_NODE_RADIUS - 3, 56, 14, 4);
 		film_text(f, "", 0, 8 - LAYOUT_NODE_RADIUS, 60, status->value.text[0]);

@@ -179,7 +179,7 @@ static void write_transits(FILE *out, const struct scene *s, struct pieces *piec
 static void write_scene(FILE *out, const struct scene *s, const struct layout *l)
 {
 	size_t message_bytes = choose_message_bytes(s);
-	struct pieces pieces = { 0 };
+	struct pieces pieces = {};
 
 	fputs("{\"settings\":{", out);
 	write_settings(out, s, l, message_bytes);

@@ -21,7 +21,7 @@ static double earliest_end_ms(const struct scene *s, const struct transit *t)
 /* player.js has the same rule. */
 static double reading_ms(const char *caption)
 {
-	bool has_two_sentences = strstr(caption, ". ") != NULL;
+	bool has_two_sentences = strstr(caption, ". ") != nullptr;
 
 	return has_two_sentences ? 2 * PACE_CAPTION_MS : PACE_CAPTION_MS;
 }

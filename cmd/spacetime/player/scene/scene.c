@@ -70,7 +70,7 @@ const char *scene_excerpt(struct scene *s, struct wire_text whole, size_t bytes_
 	return *stored;
 }
 
-__attribute__((format(printf, 2, 0)))
+[[gnu::format(printf, 2, 0)]]
 static const char *format_text(struct scene *s, const char *format, va_list arguments)
 {
 	char text[2 * SCENE_TEXT_BYTES_MAX];
@@ -112,7 +112,7 @@ void scene_set(struct scene *s, enum fact_kind kind, int process, uint64_t key, 
 {
 	static const struct fact_value unknown;
 	uint32_t subject, step = (uint32_t)s->step_count;
-	struct fact *latest = NULL;
+	struct fact *latest = nullptr;
 	uint64_t subject_key;
 
 	if (process == SCENE_HIDDEN)

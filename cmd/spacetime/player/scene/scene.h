@@ -41,7 +41,7 @@ enum fact_kind {
 	FACT_REGISTER_ROLE,             /* key: register; otherwise as FACT_ROLE */
 };
 
-/* The texts come from scene_text, or are constants or NULL.  All zero means that nothing is known. */
+/* The texts come from scene_text, or are constants or nullptr.  All zero means that nothing is known. */
 struct fact_value {
 	const char *text[3];
 	uint64_t number;
@@ -72,7 +72,7 @@ struct transit {
 	int src, dest;
 	uint32_t sent, ended;           /* steps; `ended` is SCENE_NEVER if the selection ends first */
 	const char *label;
-	const char *loss;               /* the reason, or NULL */
+	const char *loss;               /* the reason, or nullptr */
 	char *json;                     /* owned; the start of the line */
 	size_t json_bytes;              /* of the whole line */
 	unsigned colour;
@@ -113,7 +113,7 @@ void scene_release(struct scene *);
 
 /* These return a text that lives as long as the scene.  Equal texts have the same address.  A long text ends with an ellipsis. */
 const char *scene_excerpt(struct scene *, struct wire_text, size_t bytes_max);
-__attribute__((format(printf, 2, 3)))
+[[gnu::format(printf, 2, 3)]]
 const char *scene_text(struct scene *, const char *format, ...);
 
 /* Returns zeroed memory that lives as long as the scene. */
@@ -135,7 +135,7 @@ void scene_reveal_index(struct scene *, uint64_t index, bool is_overwritten);
  * Each major caption gets its own step.  Without one, the first caption of the greatest weight is kept.  From WEIGHT_MINOR on,
  * a caption alone makes the event a step.
  */
-__attribute__((format(printf, 4, 5)))
+[[gnu::format(printf, 4, 5)]]
 void scene_caption(struct scene *, int process, enum weight, const char *format, ...);
 /* Returns the transit's number. */
 uint32_t scene_add_transit(struct scene *, struct transit);

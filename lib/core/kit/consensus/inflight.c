@@ -14,7 +14,7 @@ void inflight_init(struct inflight *w, uint32_t count_max, uint64_t bytes_max)
 void inflight_release(struct inflight *w)
 {
 	free(w->ring);
-	*w = (struct inflight){ 0 };
+	*w = (struct inflight){};
 }
 
 struct inflight_message *inflight_add(struct inflight *w, uint64_t last_index, uint64_t bytes)

@@ -87,13 +87,13 @@ static inline uint32_t bits_first(uint32_t w, uint64_t word)
 /* The functions below that return bool return false if memory runs out. */
 
 /* Starts from one configuration.  The frame is zero, except for `width` and `memory`. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool search_start(struct search_frame *, uint32_t stride, uint64_t state);
 /* Ends the stage of expanding. */
 void search_end_expansion(struct search_frame *);
 /* Ends a return at which `then` is not empty. */
 void search_switch(struct search_frame *, search_score *, const void *context);
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool search_save(struct search_frame *, struct search_checkpoint *);
 /* Abandons the current return and takes the checkpoint's position.  The checker then restores `now` from its set. */
 void search_go_back(struct search_frame *, const struct search_checkpoint *);
@@ -108,13 +108,13 @@ static inline const struct search_set *search_kept(const struct search_frame *f,
  * Appends a mark to the order of a configuration.  Decrementing trail.count takes back a mark that no configuration
  * uses.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool search_trail_add(struct search_frame *, uint64_t *config, struct search_mark);
-/* Between events: frees the nodes that no configuration uses, if enough have accumulated.  `steps` may be NULL. */
-__attribute__((warn_unused_result))
+/* Between events: frees the nodes that no configuration uses, if enough have accumulated.  `steps` may be nullptr. */
+[[nodiscard]]
 bool search_trail_sweep(struct search_frame *, uint64_t *steps);
 /* After the last event: completes trail.prefix to the order of the first configuration. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool search_trail_finish(struct search_frame *);
 /* Then: overwrites the prefix with its operations alone, and returns those. */
 const uint32_t *search_trail_ops(struct search_frame *);

@@ -37,7 +37,7 @@ bool search_pools_lay_out(struct search_pools *p, struct memory *m)
 	for (uint32_t i = p->members_count; i-- > 0; )
 		p->ops[--p->pool[p->members[i].pool].first] = p->members[i].op;
 	memory_free(m, p->members);
-	p->members = NULL;
+	p->members = nullptr;
 	if (!MEMORY_NEW(m, p->guards, p->words))
 		return false;
 	for (uint32_t k = 0; k < p->keys.count; k++)

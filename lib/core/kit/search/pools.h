@@ -31,10 +31,10 @@ struct search_pools {
 /*
  * Adds an operation; equal keys mean interchangeable operations.  Returns its pool, or INDEX_NONE if memory runs out.
  */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 uint32_t search_pools_add(struct search_pools *, struct memory *, uint64_t key, uint32_t op);
 /* Fills in the last four fields, after the last operation has been added.  Returns false if memory runs out. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool search_pools_lay_out(struct search_pools *, struct memory *);
 
 /* Here and below, `fields`, `a` and `b` point to the first of a configuration's pool words. */

@@ -82,24 +82,24 @@ static inline uint64_t *search_set_at(const struct search_set *set, uint32_t i)
 	return set->configs + (size_t)i * set->stride;
 }
 
-/* Returns the first live configuration from index *i on and moves *i past it, or returns NULL. */
+/* Returns the first live configuration from index *i on and moves *i past it, or returns nullptr. */
 static inline uint64_t *search_set_next(const struct search_set *set, uint32_t *i)
 {
 	while (*i < set->count)
 		if (!config_dropped(search_set_at(set, (*i)++)))
 			return search_set_at(set, *i - 1);
-	return NULL;
+	return nullptr;
 }
 
 void search_set_clear(struct search_set *);
 /* Makes room for `count` configurations.  Returns false if memory runs out, as do the next two functions. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool search_set_reserve(struct search_set *, uint32_t count);
 /* Prepares the set for one more configuration; for search_set_add. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool search_set_grow(struct search_set *, const struct search_rule *, const void *context);
 /* Replaces the contents of `to` with the live configurations of `from`.  Clear `to` before adding to it. */
-__attribute__((warn_unused_result))
+[[nodiscard]]
 bool search_set_copy(struct search_set *to, const struct search_set *from);
 
 /* Lower scores are better. */
@@ -112,10 +112,10 @@ bool search_set_narrow(struct search_set *, uint32_t width, search_score *, cons
 
 /*
  * Adds a copy of `config` unless a member covers it, and drops the members that it covers.  Returns the copy or the
- * covering member, or NULL if memory or `limit` is exhausted.  Comparisons are charged to `steps` unless that is NULL.
+ * covering member, or nullptr if memory or `limit` is exhausted.  Comparisons are charged to `steps` unless that is nullptr.
  * `config` may be a draft that the caller has built in reserved room, at index `count`.
  */
-__attribute__((always_inline, warn_unused_result))
+[[gnu::always_inline, nodiscard]]
 static inline uint64_t *search_set_add(struct search_set *set, const struct search_rule *rule, const void *context,
 				       const uint64_t *config, uint64_t *steps)
 {
@@ -124,7 +124,7 @@ static inline uint64_t *search_set_add(struct search_set *set, const struct sear
 
 	if ((set->count >= set->room || set->count >= set->next_room || set->live >= set->buckets) &&
 	    !search_set_grow(set, rule, context))
-		return NULL;
+		return nullptr;
 	for (link = &set->bucket[rule->hash(context, config) >> 32 & (set->buckets - 1)]; *link; ) {
 		uint64_t *member = search_set_at(set, *link - 1);
 
@@ -146,7 +146,7 @@ static inline uint64_t *search_set_add(struct search_set *set, const struct sear
 	if (*link)
 		return search_set_at(set, *link - 1);
 	if (set->limit && set->count == set->limit)
-		return NULL;
+		return nullptr;
 	copy = search_set_at(set, set->count);
 	set->next[set->count] = 0;
 	*link = ++set->count;

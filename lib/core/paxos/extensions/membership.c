@@ -75,7 +75,7 @@ static enum paxos_refusal check_proposer(struct paxos_server *s, const struct pa
 static enum paxos_refusal check_quorums(struct paxos_server *s, const struct paxos_config *config, bool is_new_leader)
 {
 	paxos_member_set available = 0;
-	const char *missing = NULL;
+	const char *missing = nullptr;
 
 	for (uint32_t i = 0; i < config->count; i++) {
 		const struct paxos_member *member = &config->member[i];
@@ -154,7 +154,7 @@ enum paxos_refusal paxos_membership_join(struct paxos_membership *membership, co
 	if (!paxos_quorums_intersect(paxos_quorums_of(membership->server, &config), &config))
 		return PAXOS_QUORUMS;
 	joiner->voter = false;
-	return paxos_membership_propose(membership, &config, NULL);
+	return paxos_membership_propose(membership, &config, nullptr);
 }
 
 static struct paxos_member remove_member(struct paxos_config *config, size_t at)
@@ -185,7 +185,7 @@ enum paxos_refusal paxos_membership_leave(struct paxos_membership *membership, c
 		return refusal;
 	if (removed.voter && paxos_quorums_wrong(paxos_quorums_of(membership->server, &config), &config))
 		return PAXOS_QUORUMS;
-	return paxos_membership_propose(membership, &config, removed.voter ? &removed : NULL);
+	return paxos_membership_propose(membership, &config, removed.voter ? &removed : nullptr);
 }
 
 /* --- Promotion and readmission --- */
@@ -215,7 +215,7 @@ static bool change_member(struct paxos_membership *membership, const char *name,
 	}
 	if (voter && !paxos_quorums_intersect(paxos_quorums_of(membership->server, &config), &config))
 		return false;
-	return paxos_membership_propose(membership, &config, previous.voter || voter ? &previous : NULL) == PAXOS_TAKEN;
+	return paxos_membership_propose(membership, &config, previous.voter || voter ? &previous : nullptr) == PAXOS_TAKEN;
 }
 
 static bool is_ready_to_vote(const struct paxos_server *s, const struct paxos_peer *p)

@@ -45,7 +45,7 @@ struct paxos_config paxos_membership_draft(const struct paxos_membership *);
 enum paxos_refusal paxos_membership_check_available(struct paxos_membership *, const struct paxos_config *);
 /*
  * Proposes the draft.  If a vote changes, `previous` is that member before the change.  If the quorums change, it is a member
- * without a name.  Both start an epoch.  Otherwise it is NULL.
+ * without a name.  Both start an epoch.  Otherwise it is nullptr.
  */
 enum paxos_refusal paxos_membership_propose(struct paxos_membership *, struct paxos_config *, const struct paxos_member *previous);
 

@@ -26,7 +26,7 @@ void paxos_pre_prepare_count(struct paxos_pre_prepare *pre)
 		return;
 	/* The server may have learned of its removal meanwhile. */
 	if (paxos_may_campaign(s))
-		paxos_start_phase1(s, NULL);
+		paxos_start_phase1(s, nullptr);
 	else
 		paxos_become_follower(s);
 }

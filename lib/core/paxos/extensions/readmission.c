@@ -90,11 +90,11 @@ const char *paxos_readmission_awaited_voter(const struct paxos_readmission *read
 	const struct paxos_server *s = readmission->server;
 
 	if (!awaits_replies(s))
-		return NULL;
+		return nullptr;
 	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++)
 		if (is_voter_in_force(s, p) && !p->hello_reply.is_received && number-- == 0)
 			return p->name;
-	return NULL;
+	return nullptr;
 }
 
 const struct paxos_peer *paxos_readmission_conflicting_peer(const struct paxos_readmission *readmission)
@@ -104,7 +104,7 @@ const struct paxos_peer *paxos_readmission_conflicting_peer(const struct paxos_r
 	for (uint32_t i = 0; i < s->peer_count && awaits_replies(s); i++)
 		if (s->peer[i].hello_reply.has_other_quorums)
 			return &s->peer[i];
-	return NULL;
+	return nullptr;
 }
 
 /* --- Hellos --- */

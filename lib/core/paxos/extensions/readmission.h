@@ -49,9 +49,9 @@ bool paxos_readmission_receive_hello(struct paxos_readmission *, const struct pa
 /* Returns true if this reply proves that this server is an original. */
 bool paxos_readmission_receive_hello_reply(struct paxos_readmission *, struct paxos_peer *, const struct paxos_message *);
 
-/* The voters whose replies are missing, by number from 0.  NULL: there are no more. */
+/* The voters whose replies are missing, by number from 0.  nullptr: there are no more. */
 const char *paxos_readmission_awaited_voter(const struct paxos_readmission *, size_t number);
-/* A peer whose reply does not count because it has other quorums, or NULL. */
+/* A peer whose reply does not count because it has other quorums, or nullptr. */
 const struct paxos_peer *paxos_readmission_conflicting_peer(const struct paxos_readmission *);
 
 #endif

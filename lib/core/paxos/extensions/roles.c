@@ -36,7 +36,7 @@ uint64_t paxos_roles_base_digest(const struct paxos_server *s)
 
 bool paxos_roles_is_majority_digest(uint64_t digest)
 {
-	const struct paxos_quorums majorities = { 0 };
+	const struct paxos_quorums majorities = {};
 
 	for (uint32_t size = 1; size <= PAXOS_MEMBERS_MAX / 2 + 1; size++)
 		if (digest == digest_of(&majorities, size, size))
@@ -175,7 +175,7 @@ void paxos_roles_adjust(struct paxos_membership *membership)
 	config = paxos_membership_draft(membership);
 	/* A joiner given only one quorum size lacks the other, so it lets an initial member state the quorums. */
 	if (survey.options_differ && !paxos_config_last(s)->stated && !s->configs.base.least) {
-		paxos_membership_propose(membership, &config, NULL);
+		paxos_membership_propose(membership, &config, nullptr);
 	} else if (survey.all_agree && paxos_roles_options_are_in_force(s)) {
 		demote_abstainer(membership, &config, own);
 	} else if (survey.all_agree && !paxos_quorums_wrong(own, &config)) {

@@ -25,7 +25,7 @@ static bool may_count_soon(const struct paxos_server *s, const struct paxos_peer
 
 const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *s)
 {
-	const struct paxos_peer *best = NULL;
+	const struct paxos_peer *best = nullptr;
 
 	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++)
 		if (may_lead(s, p) && !paxos_peer_is_silent(s, p) && (!best || p->accepted_upto > best->accepted_upto))

@@ -26,11 +26,11 @@ static struct paxos_register_state *admit(struct paxos_registers *r, const struc
 	struct paxos_register_state *reg;
 
 	if (!paxos_acts_as_acceptor(s) || m->epoch != paxos_epoch(s) || !paxos_is_synced(s) || !paxos_sender_owns_ballot(m))
-		return NULL;
+		return nullptr;
 	reg = paxos_table_open(r, m->instance, PAXOS_REGISTERS_MAX);
 	if (reg && paxos_ballot_cmp(&reg->promised, &m->ballot) > 0) {
 		send_reply(s, m, reg, PAXOS_NACK)->promised = reg->promised;
-		return NULL;
+		return nullptr;
 	}
 	return reg;
 }

@@ -99,7 +99,7 @@ void paxos_epoch_start(struct paxos_registers *r)
 	/* A server that has served as a source must not return to the old epoch after a crash. */
 	r->server->out->epoch = true;
 	paxos_request_persist(r->server);
-	r->inherited = (struct paxos_inheritance){ 0 };
+	r->inherited = (struct paxos_inheritance){};
 	paxos_epoch_review(r);
 }
 
@@ -151,7 +151,7 @@ void paxos_epoch_merge(struct paxos_registers *r, const struct paxos_message *m)
 {
 	for (uint32_t i = 0; i < m->count; i++) {
 		const struct paxos_register *other = &m->registers[i];
-		struct paxos_register_state *own = other->instance ? paxos_table_open(r, other->instance, SIZE_MAX) : NULL;
+		struct paxos_register_state *own = other->instance ? paxos_table_open(r, other->instance, SIZE_MAX) : nullptr;
 
 		if (own)
 			merge_register(r, own, other, i);

@@ -83,7 +83,7 @@ static void start_phase1(struct paxos_registers *r, struct paxos_request *reques
 	request->state = PAXOS_PREPARING;
 	request->tally = (struct paxos_tally){ .started_ns = s->now_ns };
 	request->config_slot = paxos_entry_in_force(s)->slot;
-	request->adopted = (struct paxos_ballot){ 0 };
+	request->adopted = (struct paxos_ballot){};
 	if (votes_itself(s)) {
 		reg->promised = request->ballot;
 		paxos_register_persist(r, reg);
@@ -168,7 +168,7 @@ static void announce_chosen(struct paxos_registers *r, const struct paxos_reques
 
 static void start_next_request(struct paxos_registers *r, const struct paxos_register_state *reg)
 {
-	struct paxos_request *next = reg->running_request ? NULL : paxos_request_oldest(r, reg);
+	struct paxos_request *next = reg->running_request ? nullptr : paxos_request_oldest(r, reg);
 
 	if (next)
 		start_phase1(r, next);
@@ -241,10 +241,10 @@ static void receive_nack(struct paxos_registers *r, struct paxos_request *reques
 static struct paxos_request *request_of(struct paxos_registers *r, const struct paxos_message *reply)
 {
 	const struct paxos_register_state *reg = paxos_table_find(r, reply->instance);
-	struct paxos_request *request = reg ? paxos_request_find(r, reg->running_request) : NULL;
+	struct paxos_request *request = reg ? paxos_request_find(r, reg->running_request) : nullptr;
 
 	if (!request || !paxos_ballot_is(&request->ballot, &reply->ballot) || !has_current_voters(r->server, request))
-		return NULL;
+		return nullptr;
 	return request;
 }
 

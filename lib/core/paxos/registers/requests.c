@@ -37,7 +37,7 @@ struct paxos_request *paxos_request_find(struct paxos_registers *r, uint64_t num
 	size_t index = LOWER_BOUND(all->item, 0, all->count, number, number);
 
 	if (index == all->count || all->item[index].number != number || all->item[index].state == PAXOS_FINISHED)
-		return NULL;
+		return nullptr;
 	return &all->item[index];
 }
 
@@ -51,7 +51,7 @@ struct paxos_request *paxos_request_oldest(struct paxos_registers *r, const stru
 	for (size_t i = 0; reg->request_count > 0 && i < r->requests.count; i++)
 		if (is_open_on(r, &r->requests.item[i], reg))
 			return &r->requests.item[i];
-	return NULL;
+	return nullptr;
 }
 
 void paxos_request_set_deadline(struct paxos_registers *r, struct paxos_request *request, uint64_t deadline_ns)

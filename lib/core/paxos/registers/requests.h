@@ -64,7 +64,7 @@ static inline uint64_t paxos_requests_deadline(const struct paxos_registers *r)
 }
 
 struct paxos_request *paxos_request_add(struct paxos_registers *, struct paxos_register_state *, uint64_t number);
-/* Both return NULL if there is no such open request. */
+/* Both return nullptr if there is no such open request. */
 struct paxos_request *paxos_request_find(struct paxos_registers *, uint64_t number);
 struct paxos_request *paxos_request_oldest(struct paxos_registers *, const struct paxos_register_state *);
 void paxos_request_set_deadline(struct paxos_registers *, struct paxos_request *, uint64_t deadline_ns);

@@ -41,7 +41,7 @@ void paxos_sync_resume(struct paxos_registers *r)
 
 /* --- Requests --- */
 
-/* NULL: it is not a member, and did not leave with this epoch. */
+/* nullptr: it is not a member, and did not leave with this epoch. */
 static struct paxos_source *source_of(struct paxos_registers *r, const char *name)
 {
 	const struct paxos_config *config = paxos_config_in_force(r->server);
@@ -49,12 +49,12 @@ static struct paxos_source *source_of(struct paxos_registers *r, const char *nam
 
 	if (member)
 		return &r->sync.source[member - config->member];
-	return paxos_name_is(config->changed.name, name) ? &r->sync.source[PAXOS_MEMBERS_MAX] : NULL;
+	return paxos_name_is(config->changed.name, name) ? &r->sync.source[PAXOS_MEMBERS_MAX] : nullptr;
 }
 
 void paxos_sync_source_is_sending(struct paxos_registers *r, const char *name)
 {
-	struct paxos_source *source = paxos_is_synced(r->server) ? NULL : source_of(r, name);
+	struct paxos_source *source = paxos_is_synced(r->server) ? nullptr : source_of(r, name);
 
 	if (source)
 		source->alive_ns = r->server->now_ns;
@@ -138,7 +138,7 @@ static void add_page(struct paxos_registers *r, struct paxos_message *reply, siz
 void paxos_sync_receive_request(struct paxos_registers *r, const struct paxos_message *m)
 {
 	struct paxos_server *s = r->server;
-	const struct paxos_register_state *after = m->after ? paxos_table_find(r, m->after) : NULL;
+	const struct paxos_register_state *after = m->after ? paxos_table_find(r, m->after) : nullptr;
 	size_t first = after ? (size_t)(after - r->table.item) + 1 : 0;
 	struct paxos_message *reply;
 

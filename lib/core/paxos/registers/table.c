@@ -13,7 +13,7 @@ struct paxos_register_state *paxos_table_find(struct paxos_registers *r, const c
 	while (index_next(&probe, &at))
 		if (strcmp(r->table.item[at].name, name) == 0)
 			return &r->table.item[at];
-	return NULL;
+	return nullptr;
 }
 
 static struct paxos_register_state *add(struct paxos_registers *r, const char *name, size_t length)

@@ -9,7 +9,7 @@
 #include "lib/core/paxos/registers/registers.h"
 
 struct paxos_register_state *paxos_table_find(struct paxos_registers *, const char *name);
-/* Adds the register if it is missing.  NULL if the name is invalid, or the table already has `limit` registers. */
+/* Adds the register if it is missing.  nullptr if the name is invalid, or the table already has `limit` registers. */
 struct paxos_register_state *paxos_table_open(struct paxos_registers *, const char *name, size_t limit);
 /* Merges a record from stable storage. */
 void paxos_table_restore(struct paxos_registers *, const struct paxos_register *);

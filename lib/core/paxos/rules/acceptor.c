@@ -185,7 +185,7 @@ struct paxos_message *paxos_receive_heartbeat(struct paxos_server *s, const stru
 {
 	if (paxos_has_promised_above(s, &m->ballot)) {
 		paxos_send_nack(s, m);
-		return NULL;
+		return nullptr;
 	}
 	paxos_raise_promise(s, &m->ballot);
 	paxos_learn_from_leader(s, m);

@@ -38,7 +38,7 @@
 
 void paxos_receive_prepare(struct paxos_server *, const struct paxos_message *);
 void paxos_receive_accept(struct paxos_server *, const struct paxos_message *);
-/* A `chosen` message.  Returns the reply, or NULL after a nack. */
+/* A `chosen` message.  Returns the reply, or nullptr after a nack. */
 struct paxos_message *paxos_receive_heartbeat(struct paxos_server *, const struct paxos_message *);
 
 /* Refuses a request, and changes nothing. */

@@ -40,7 +40,7 @@ void paxos_become_leader(struct paxos_server *s)
 	assert(s->state == PAXOS_CANDIDATE);
 	s->state = PAXOS_LEADER;
 	paxos_name_set(s->leader, s->self.name);
-	s->candidate_wait = (struct paxos_candidate_wait){ 0 };
+	s->candidate_wait = (struct paxos_candidate_wait){};
 	election_timer_clear_attempts(&s->timer);
 	election_timer_end_quiet(&s->timer);
 
@@ -93,7 +93,7 @@ void paxos_follow_leader(struct paxos_server *s, const struct paxos_message *m)
 	if (s->state != PAXOS_FOLLOWER || !paxos_name_is(s->leader, m->peer)) {
 		paxos_become_follower(s);
 		paxos_name_set(s->leader, m->peer);
-		s->candidate_wait = (struct paxos_candidate_wait){ 0 };
+		s->candidate_wait = (struct paxos_candidate_wait){};
 	}
 	s->ballot = m->ballot;
 	election_timer_clear_attempts(&s->timer);

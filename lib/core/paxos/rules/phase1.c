@@ -20,7 +20,7 @@ void paxos_start_phase1(struct paxos_server *s, const struct paxos_ballot *prede
 		return;
 	}
 	paxos_start_campaign(s, PAXOS_CANDIDATE);
-	s->predecessor = predecessor ? *predecessor : (struct paxos_ballot){ 0 };
+	s->predecessor = predecessor ? *predecessor : (struct paxos_ballot){};
 	paxos_raise_promise(s, &s->ballot);
 	request_promises(s);
 }
@@ -43,7 +43,7 @@ void paxos_adopt_if_higher(struct paxos_server *s, paxos_slot slot, const struct
 
 static uint64_t promise_of(const struct paxos_server *s, const struct paxos_peer *p)
 {
-	/* A NULL peer is the candidate.  Like any other promise, its own counts only once it is on stable storage. */
+	/* A null peer is the candidate.  Like any other promise, its own counts only once it is on stable storage. */
 	return p ? p->has_promised : paxos_is_durable(s, s->promise_record);
 }
 

@@ -16,7 +16,7 @@
 
 #include "lib/core/paxos/state/server.h"
 
-/* `predecessor` is the ballot of a leader that has handed over to this server, or NULL. */
+/* `predecessor` is the ballot of a leader that has handed over to this server, or nullptr. */
 void paxos_start_phase1(struct paxos_server *, const struct paxos_ballot *predecessor);
 /* Returns true if the promise, or this part of it, was recorded.  The caller then calls paxos_try_to_lead. */
 bool paxos_receive_promise(struct paxos_server *, struct paxos_peer *, const struct paxos_message *);

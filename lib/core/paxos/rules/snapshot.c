@@ -44,14 +44,14 @@ void paxos_send_snapshot(struct paxos_server *s, const char *peer)
 		send_chunk(s, peer, s->snapshot.index, 0);
 }
 
-/* NULL if this server lacks that snapshot, or the slots after it. */
+/* nullptr if this server lacks that snapshot, or the slots after it. */
 static const struct paxos_snapshot *find_snapshot(const struct paxos_server *s, paxos_slot index)
 {
 	if (index == s->snapshot.index)
 		return &s->snapshot;
 	if (index == s->previous_snapshot.index && index + 1 >= s->slots.first)
 		return &s->previous_snapshot;
-	return NULL;
+	return nullptr;
 }
 
 void paxos_receive_chunk_request(struct paxos_server *s, const struct paxos_message *m)

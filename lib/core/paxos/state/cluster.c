@@ -7,7 +7,7 @@ struct paxos_peer *paxos_peer_find(struct paxos_server *s, const char *name)
 	for (uint32_t i = 0; i < s->peer_count; i++)
 		if (paxos_name_is(s->peer[i].name, name))
 			return &s->peer[i];
-	return NULL;
+	return nullptr;
 }
 
 /* Counting a quorum then needs no search by name. */

@@ -11,7 +11,7 @@
 
 #include "lib/core/paxos/state/server.h"
 
-/* NULL for this server, and for an unknown name. */
+/* nullptr for this server, and for an unknown name. */
 struct paxos_peer *paxos_peer_find(struct paxos_server *, const char *name);
 /* Only for a server that is not a member.  The last peer moves into its place. */
 void paxos_peer_drop(struct paxos_server *, struct paxos_peer *);
@@ -21,11 +21,11 @@ void paxos_cluster_update(struct paxos_server *);
 void paxos_cluster_init(struct paxos_server *);
 void paxos_cluster_release(struct paxos_server *);
 
-/* The peer of a member of the configuration in force or of a pending one.  NULL: the member is this server. */
+/* The peer of a member of the configuration in force or of a pending one.  nullptr: the member is this server. */
 static inline const struct paxos_peer *paxos_peer_of(const struct paxos_server *s, const struct paxos_config_entry *entry,
 						     uint32_t position)
 {
-	return entry->peer_of[position] == PAXOS_SELF ? NULL : &s->peer[entry->peer_of[position]];
+	return entry->peer_of[position] == PAXOS_SELF ? nullptr : &s->peer[entry->peer_of[position]];
 }
 
 #endif

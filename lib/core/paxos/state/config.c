@@ -9,7 +9,7 @@ const struct paxos_member *paxos_config_find(const struct paxos_config *config, 
 	for (uint32_t i = 0; i < config->count; i++)
 		if (paxos_name_is(config->member[i].name, name))
 			return &config->member[i];
-	return NULL;
+	return nullptr;
 }
 
 static bool is_successor(const struct paxos_config *config, const struct paxos_config *previous)

@@ -62,7 +62,7 @@ static inline uint64_t paxos_epoch(const struct paxos_server *s)
 
 const struct paxos_member *paxos_config_find(const struct paxos_config *, const char *name);
 
-/* These slots have new values, which replace any configurations there.  NULL: no-ops. */
+/* These slots have new values, which replace any configurations there.  nullptr: no-ops. */
 void paxos_configs_accept(struct paxos_server *, paxos_slot first, uint32_t count, const struct paxos_value *values);
 /* Puts the pending configurations up to chosen_upto in force. */
 void paxos_configs_choose(struct paxos_server *);

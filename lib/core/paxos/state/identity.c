@@ -9,7 +9,7 @@ struct paxos_incarnation *paxos_incarnation_find(const struct paxos_server *s, c
 	for (size_t i = 0; i < s->incarnations.count; i++)
 		if (paxos_name_is(s->incarnations.item[i].member.name, name))
 			return &s->incarnations.item[i];
-	return NULL;
+	return nullptr;
 }
 
 struct paxos_incarnation *paxos_incarnation_set(struct paxos_server *s, const char *name, uint64_t incarnation)

@@ -67,14 +67,14 @@ void paxos_sign_accepted(const struct paxos_server *, struct paxos_message *repl
 
 /* --- Any server --- */
 
-/* The rules above.  A NULL peer is this server. */
+/* The rules above.  A null peer is this server. */
 bool paxos_vote_counts(const struct paxos_server *, const struct paxos_peer *, const struct paxos_member *);
 /* Records which incarnation has replied.  If it is a new one, the votes of the previous one are discarded. */
 void paxos_identify_peer(struct paxos_server *, struct paxos_peer *, const struct paxos_message *reply);
 /* True if the configuration in force or a pending one names this incarnation. */
 bool paxos_incarnation_is_named(const struct paxos_server *, const char *name, uint64_t incarnation);
 
-/* NULL if no incarnation of this name has taken part. */
+/* nullptr if no incarnation of this name has taken part. */
 struct paxos_incarnation *paxos_incarnation_find(const struct paxos_server *, const char *name);
 /* Sets the incarnation of a name, in memory only. */
 struct paxos_incarnation *paxos_incarnation_set(struct paxos_server *, const char *name, uint64_t incarnation);

@@ -56,7 +56,7 @@ void paxos_accept_values(struct paxos_server *s, const struct paxos_ballot *ball
 			 const struct paxos_value *values, uint32_t at)
 {
 	persist(s, PAXOS_ACCEPT_INPUT, ballot, first, count, at);
-	replace_values(s, ballot, first, count, values ? values + at : NULL);
+	replace_values(s, ballot, first, count, values ? values + at : nullptr);
 }
 
 void paxos_accept_again(struct paxos_server *s, const struct paxos_ballot *ballot, paxos_slot first, uint32_t count)
@@ -68,7 +68,7 @@ void paxos_accept_again(struct paxos_server *s, const struct paxos_ballot *ballo
 void paxos_accept_noops(struct paxos_server *s, const struct paxos_ballot *ballot, paxos_slot first, uint32_t count)
 {
 	persist(s, PAXOS_ACCEPT_NOOP, ballot, first, count, 0);
-	replace_values(s, ballot, first, count, NULL);
+	replace_values(s, ballot, first, count, nullptr);
 }
 
 void paxos_accept_config(struct paxos_server *s, const struct paxos_ballot *ballot, const struct paxos_config *config)

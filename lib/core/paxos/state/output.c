@@ -25,7 +25,7 @@ void paxos_output_finish(struct paxos_server *s)
 	out->messages = lists->messages.item;
 	out->message_count = lists->messages.count;
 	out->chosen_upto = s->chosen_upto;
-	s->out = NULL;
+	s->out = nullptr;
 }
 
 struct paxos_message *paxos_send(struct paxos_server *s, const char *peer, enum paxos_message_type type)

@@ -16,7 +16,7 @@ void paxos_progress_clear(const struct paxos_server *s, struct paxos_peer *p)
 	p->chosen_upto = 0;
 	p->replication.next_slot = s->leadership.first_slot;
 	inflight_clear(&p->replication.inflight);
-	p->confirmation = (struct read_confirmation){ 0 };
+	p->confirmation = (struct read_confirmation){};
 	p->membership.catch_up.is_caught_up = false;
 }
 

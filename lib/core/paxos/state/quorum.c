@@ -81,7 +81,7 @@ static const char *grid_error(const struct paxos_quorums *q, const struct paxos_
 		if (is_empty)
 			return "the grid has an empty row";
 	}
-	return paxos_quorums_intersect(q, config) ? NULL : "the grid does not have every voter once";
+	return paxos_quorums_intersect(q, config) ? nullptr : "the grid does not have every voter once";
 }
 
 const char *paxos_quorums_wrong(const struct paxos_quorums *q, const struct paxos_config *config)
@@ -94,12 +94,12 @@ const char *paxos_quorums_wrong(const struct paxos_quorums *q, const struct paxo
 	if (q->rows)
 		return grid_error(q, config);
 	if (voters == 0)
-		return NULL;
+		return nullptr;
 	if (paxos_quorum_size(q, voters, PAXOS_PHASE_1) > voters || paxos_quorum_size(q, voters, PAXOS_PHASE_2) > voters)
 		return "a quorum is larger than the cluster";
 	if (!paxos_quorums_intersect(q, config))
 		return "two quorums of the two phases need not meet";
-	return NULL;
+	return nullptr;
 }
 
 /* --- Counting.  `values` has one value per member. --- */

@@ -33,7 +33,7 @@ struct paxos_quorums paxos_quorums_complete(struct paxos_quorums, uint32_t voter
 
 /* --- Counting --- */
 
-/* A voter's progress, such as a slot, a time, or 1 for yes.  A NULL peer is this server. */
+/* A voter's progress, such as a slot, a time, or 1 for yes.  A null peer is this server. */
 typedef uint64_t paxos_voter_value(const struct paxos_server *, const struct paxos_peer *);
 
 /* The highest value that a quorum of the configuration in force has reached, or 0.  It ignores votes that do not count. */

@@ -38,7 +38,7 @@ static void push_mark(struct paxos_slots *s, paxos_slot slot)
 		size_t kept = s->mark_end - s->mark_first;
 
 		if (kept > s->mark_room / 2 || s->mark_room == 0)
-			PAXOS_RESERVE(NULL, s->mark, s->mark_room, s->mark_room + 1);
+			PAXOS_RESERVE(nullptr, s->mark, s->mark_room, s->mark_room + 1);
 		memmove(s->mark, s->mark + s->mark_first, kept * sizeof(*s->mark));
 		s->mark_first = 0;
 		s->mark_end = kept;
@@ -139,7 +139,7 @@ static void push_run(struct paxos_slots *s, paxos_slot first, const struct paxos
 {
 	if (s->runs && paxos_ballot_is(&s->run[s->runs - 1].ballot, ballot))
 		return;
-	PAXOS_RESERVE(NULL, s->run, s->run_room, s->runs + 1);
+	PAXOS_RESERVE(nullptr, s->run, s->run_room, s->runs + 1);
 	s->run[s->runs++] = (struct paxos_run){ first, *ballot };
 }
 
@@ -183,7 +183,7 @@ static void splice(struct paxos_slots *s, paxos_slot slot, paxos_slot last, cons
 	if (run_end(s, j) > last && !paxos_ballot_is(&s->run[j].ballot, ballot))
 		piece[pieces++] = (struct paxos_run){ last + 1, s->run[j].ballot };
 	replaced = j - i + 1;
-	PAXOS_RESERVE(NULL, s->run, s->run_room, s->runs + pieces - replaced);
+	PAXOS_RESERVE(nullptr, s->run, s->run_room, s->runs + pieces - replaced);
 	memmove(s->run + i + pieces, s->run + j + 1, (s->runs - j - 1) * sizeof(*s->run));
 	memcpy(s->run + i, piece, pieces * sizeof(*piece));
 	s->runs += pieces;
@@ -233,7 +233,7 @@ void paxos_slots_set_ballot(struct paxos_slots *s, paxos_slot slot, paxos_slot l
 
 void paxos_slots_copy_runs(struct paxos_slots *s, const struct paxos_slots *from)
 {
-	PAXOS_RESERVE(NULL, s->run, s->run_room, from->runs);
+	PAXOS_RESERVE(nullptr, s->run, s->run_room, from->runs);
 	if (from->runs)
 		memcpy(s->run, from->run, from->runs * sizeof(*s->run));
 	s->runs = from->runs;

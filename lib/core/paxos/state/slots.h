@@ -39,7 +39,7 @@ struct paxos_slots {
 void paxos_slots_init(struct paxos_slots *);
 void paxos_slots_release(struct paxos_slots *);
 
-/* Stores new values, anywhere from `first` on.  If `values` is NULL, each has so many bytes. */
+/* Stores new values, anywhere from `first` on.  If `values` is nullptr, each has so many bytes. */
 void paxos_slots_set(struct paxos_slots *, paxos_slot, uint32_t count, const struct paxos_ballot *,
 		     const struct paxos_value *values, uint32_t bytes);
 /* Changes only the ballot of existing slots. */

@@ -8,10 +8,10 @@ static bool follows(const struct raft_server *s, const char *name)
 	return s->state == RAFT_IS_FOLLOWER && !raft_name_is_null(s->leader) && raft_name_is(s->leader, name);
 }
 
-/* Returns NULL unless this server leads and has such a peer. */
+/* Returns nullptr unless this server leads and has such a peer. */
 static struct raft_peer *find_follower(struct raft_server *s, const char *name)
 {
-	return raft_is_leader(s) ? raft_peer_find(s, name) : NULL;
+	return raft_is_leader(s) ? raft_peer_find(s, name) : nullptr;
 }
 
 /* If the report is wrong, the leader's next heartbeats correct it.  A read lease must not depend on a hint. */

@@ -22,10 +22,10 @@ static bool may_count_soon(const struct raft_server *s, const struct raft_peer *
 	       p->identity.unadmitted_incarnation != p->identity.reported_incarnation;
 }
 
-/* Returns NULL if no other voter is responsive. */
+/* Returns nullptr if no other voter is responsive. */
 static struct raft_peer *most_up_to_date_voter(struct raft_server *s)
 {
-	struct raft_peer *best = NULL;
+	struct raft_peer *best = nullptr;
 
 	for (uint32_t i = 0; i < s->peer_count; i++) {
 		struct raft_peer *p = &s->peer[i];

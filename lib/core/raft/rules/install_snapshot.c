@@ -106,7 +106,7 @@ bool raft_snapshot_installed(struct raft_server *s, const struct raft_snapshot *
 {
 	if (s->incoming.is_loading)
 		send_reply(s, s->incoming.sender, s->incoming.offset);
-	s->incoming = (struct raft_incoming_snapshot){ 0 };
+	s->incoming = (struct raft_incoming_snapshot){};
 	if (snapshot->index <= s->commit_index)
 		return false;
 	retain_or_discard_log(s, snapshot);

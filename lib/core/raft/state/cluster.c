@@ -11,7 +11,7 @@ struct raft_peer *raft_peer_find(struct raft_server *s, const char *name)
 	for (uint32_t i = 0; i < s->peer_count; i++)
 		if (raft_name_is(s->peer[i].name, name))
 			return &s->peer[i];
-	return NULL;
+	return nullptr;
 }
 
 void raft_peer_drop(struct raft_server *s, struct raft_peer *p)

@@ -12,7 +12,7 @@
 /* Updates the peers and this server's status.  Call it after any change of the latest configuration or the identity. */
 void raft_cluster_configure(struct raft_server *);
 
-/* Returns NULL if there is no such peer. */
+/* Returns nullptr if there is no such peer. */
 struct raft_peer *raft_peer_find(struct raft_server *, const char *name);
 /* The last peer takes the place of this one, so a loop that drops peers runs backwards. */
 void raft_peer_drop(struct raft_server *, struct raft_peer *);

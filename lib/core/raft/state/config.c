@@ -11,7 +11,7 @@ const struct raft_member *raft_config_find(const struct raft_config *config, con
 	for (uint32_t i = 0; i < config->count; i++)
 		if (raft_name_is(config->member[i].name, name))
 			return &config->member[i];
-	return NULL;
+	return nullptr;
 }
 
 uint32_t raft_config_count_voters(const struct raft_config *config)
@@ -25,7 +25,7 @@ uint32_t raft_config_count_voters(const struct raft_config *config)
 
 void raft_configs_init(struct raft_configs *all, const struct raft_config *initial)
 {
-	*all = (struct raft_configs){ 0 };
+	*all = (struct raft_configs){};
 	raft_configs_append(all, 0, initial);
 }
 
@@ -34,7 +34,7 @@ void raft_configs_release(struct raft_configs *all)
 	for (size_t i = 0; i < all->count; i++)
 		free(all->entry[i].config);
 	free(all->entry);
-	*all = (struct raft_configs){ 0 };
+	*all = (struct raft_configs){};
 }
 
 void raft_configs_append(struct raft_configs *all, raft_index index, const struct raft_config *config)

@@ -22,7 +22,7 @@ struct raft_configs {
 	size_t committed;               /* the position of the newest one that is committed */
 };
 
-/* Returns NULL if the configuration has no member of this name. */
+/* Returns nullptr if the configuration has no member of this name. */
 const struct raft_member *raft_config_find(const struct raft_config *, const char *name);
 uint32_t raft_config_count_voters(const struct raft_config *);
 

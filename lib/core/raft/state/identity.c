@@ -74,7 +74,7 @@ const struct raft_member *raft_identity_find_known(const struct raft_identity *s
 	for (uint32_t i = 0; i < self->known_count; i++)
 		if (raft_name_is(self->known[i].name, name))
 			return &self->known[i];
-	return NULL;
+	return nullptr;
 }
 
 /* Returns the position for this name.  In a full table, that is the position of a former member. */

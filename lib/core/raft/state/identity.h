@@ -61,7 +61,7 @@ bool raft_identity_votes_in(const struct raft_identity *, const struct raft_conf
 /* The field `votes` of this server's replies to RequestVote. */
 bool raft_identity_vote_counts_unrecorded(const struct raft_identity *, const struct raft_config *latest);
 
-/* Returns NULL if this server has seen no directory of that name. */
+/* Returns nullptr if this server has seen no directory of that name. */
 const struct raft_member *raft_identity_find_known(const struct raft_identity *, const char *name);
 /* Stores an incarnation that is already persistent. */
 void raft_identity_load_known(struct raft_identity *, const struct raft_config *latest, const char *name,

@@ -29,7 +29,7 @@ void raft_progress_reset(const struct raft_server *s, struct raft_peer *p)
 	p->replication.rejections = 0;
 	p->outgoing.snapshot.index = 0;
 	p->outgoing.offset = 0;
-	p->confirmation = (struct read_confirmation){ 0 };
+	p->confirmation = (struct read_confirmation){};
 	p->sent_without_round = 0;
 	catch_up_start(&p->catch_up, s->log.last, s->now_ns);
 }

@@ -34,7 +34,7 @@ void disk_take_order(void)
 		trip_errno = order.trip_errno;
 	}
 	if (order.journals && !journal) {
-		journal = mmap(NULL, sizeof(*journal), PROT_READ | PROT_WRITE, MAP_SHARED, JOURNAL_FD, 0);
+		journal = mmap(nullptr, sizeof(*journal), PROT_READ | PROT_WRITE, MAP_SHARED, JOURNAL_FD, 0);
 		assert(journal != MAP_FAILED);
 	}
 }
@@ -147,7 +147,7 @@ int wrap_fdatasync(int fd)
 
 /* --- Names --- */
 
-/* Returns the name of `dir` if it is a subdirectory for damaged files, and otherwise NULL. */
+/* Returns the name of `dir` if it is a subdirectory for damaged files, and otherwise nullptr. */
 static const char *subdirectory(int dir)
 {
 	static char path[PATH_MAX];
@@ -159,7 +159,7 @@ static const char *subdirectory(int dir)
 	len = readlink(link, path, sizeof(path) - 1);
 	path[len > 0 ? len : 0] = '\0';
 	name = len > 0 ? strrchr(path, '/') + 1 : path;
-	return strstr(name, "damaged") == name || strstr(name, ASIDE_KEPT) == name ? name : NULL;
+	return strstr(name, "damaged") == name || strstr(name, ASIDE_KEPT) == name ? name : nullptr;
 }
 
 static void note_name(int dir, struct disk_call call, const char *name, const char *other)

@@ -86,7 +86,7 @@ void link_last_report(void)
 	send_report();
 }
 
-__attribute__((constructor))
+[[gnu::constructor]]
 static void link_open(void)
 {
 	take_order();

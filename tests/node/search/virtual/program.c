@@ -32,7 +32,7 @@ static struct {
 
 static uint64_t number_after(const char *line, const char *name)
 {
-	return strtoull(strstr(line, name) + strlen(name), NULL, 10);
+	return strtoull(strstr(line, name) + strlen(name), nullptr, 10);
 }
 
 static void take_line(const char *line)

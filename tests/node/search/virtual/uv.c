@@ -7,7 +7,7 @@
 enum { HANDLES_MAX = 32, WORKS_MAX = 16, SPIN_TURNS = 200 };
 
 struct handle {
-	void *owner;                    /* NULL: the slot is free */
+	void *owner;                    /* nullptr: the slot is free */
 	bool active;
 	uv_timer_cb on_timer;
 	uv_idle_cb on_idle;
@@ -20,7 +20,7 @@ struct handle {
 
 struct work {
 	uv_work_t *request;
-	uv_work_cb work;                /* NULL once it has run */
+	uv_work_cb work;                /* nullptr once it has run */
 	uv_after_work_cb done;
 	uint64_t work_ns, done_ns;
 };
@@ -45,7 +45,7 @@ static struct handle *find(const void *owner)
 
 static int add(void *owner, int number)
 {
-	*find(NULL) = (struct handle){ .owner = owner, .number = number };
+	*find(nullptr) = (struct handle){ .owner = owner, .number = number };
 	return 0;
 }
 
@@ -105,7 +105,7 @@ int uv_poll_start(uv_poll_t *handle, int events, uv_poll_cb callback)
 
 void uv_close(uv_handle_t *handle, uv_close_cb callback)
 {
-	*find(handle) = (struct handle){ .owner = callback ? handle : NULL, .active = callback, .on_close = callback };
+	*find(handle) = (struct handle){ .owner = callback ? handle : nullptr, .active = callback, .on_close = callback };
 }
 
 int uv_queue_work(uv_loop_t *loop, uv_work_t *request, uv_work_cb work, uv_after_work_cb done)
@@ -128,7 +128,7 @@ static bool run_handle(struct handle *h, uint64_t *wake_ns)
 	struct handle was = *h;
 
 	if (h->on_close) {
-		*h = (struct handle){ 0 };
+		*h = (struct handle){};
 		was.on_close(was.owner);
 	} else if (h->on_timer && h->due_ns <= order.now_ns) {
 		h->active = h->repeat_ns;
@@ -161,7 +161,7 @@ static bool run_work(struct work *w, uint64_t *wake_ns)
 		return false;
 	}
 	if (w->work) {
-		w->work = NULL;
+		w->work = nullptr;
 		was.work(was.request);
 	} else {
 		*w = works[--work_count];

@@ -48,7 +48,7 @@ size_t volume_fit(int fd, size_t len, off_t offset)
 int wrap_fstatfs(int fd, struct statfs *st)
 {
 	(void)fd;
-	*st = (struct statfs){ 0 };
+	*st = (struct statfs){};
 	return 0;
 }
 

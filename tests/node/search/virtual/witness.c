@@ -106,7 +106,7 @@ static void report_batched_command(void *context, uint32_t position, struct wire
 {
 	struct watched_batch *watched = context;
 	struct batch_command command;
-	struct buf text = { 0 };
+	struct buf text = {};
 
 	batch_next(&watched->commands, &command, &text);
 	if (command.write.key.len) {
@@ -142,7 +142,7 @@ void wrap_load_begin(struct node *n, const struct machine *original, void *state
 		node = n;
 		machine = original;
 		watched.apply = apply;
-		watched.pass_over = machine->pass_over ? pass_over : NULL;
+		watched.pass_over = machine->pass_over ? pass_over : nullptr;
 		watched.loaded = loaded;
 	}
 	real_load_begin(n, &watched, state);
@@ -156,7 +156,7 @@ void wrap_notify_ready(const struct node_env *env)
 /* Paxos also accepts slots beyond the end of the log. The node does not track when these are flushed. */
 static void note_gaps(const struct consensus *c)
 {
-	const struct gaps *g = strcmp(c->protocol->name, "paxos") ? NULL : &((const struct paxos_driver *)c->driver)->slots.gaps;
+	const struct gaps *g = strcmp(c->protocol->name, "paxos") ? nullptr : &((const struct paxos_driver *)c->driver)->slots.gaps;
 
 	if (g && g->count > g->first && g->gap[g->count - 1].slot > last_gap)
 		last_gap = g->gap[g->count - 1].slot;
@@ -241,15 +241,15 @@ bool wrap_flow_receiver_next(struct flow_receiver *receiver, struct flow_deliver
 void wrap_outbox_discard(struct outbox *outbox)
 {
 	real_outbox_discard(outbox);
-	link_peek(NULL, 0);
+	link_peek(nullptr, 0);
 }
 
 /* No report may read the modules after this. */
 void wrap_outbox_free(struct outbox *outbox)
 {
 	real_outbox_free(outbox);
-	link_peek(NULL, 0);
-	node = NULL;
+	link_peek(nullptr, 0);
+	node = nullptr;
 }
 
 void witness_report(void)

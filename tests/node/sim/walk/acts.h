@@ -85,7 +85,7 @@ static const struct packet *any_packet(void)
 	for (p = world.flight.first; p; p = p->next)
 		count++;
 	if (count == 0)
-		return NULL;
+		return nullptr;
 	count = below(count);
 	for (p = world.flight.first; count--; p = p->next)
 		;
@@ -108,7 +108,7 @@ static void act_befall(void)
 
 	if (!p)
 		return;
-	which = one_in(3) ? NULL : one_in(2) ? "1" : type_text[p->m.type];
+	which = one_in(3) ? nullptr : one_in(2) ? "1" : type_text[p->m.type];
 	does = what[below(7)];
 	if (which)
 		say_line("%s n%d>n%d %s", does, p->from, p->to, which);

@@ -21,7 +21,7 @@ static struct {
 
 #define holds(condition, text) ((condition) ? (void)0 : does_not_hold(text))
 
-__attribute__((noreturn))
+[[noreturn]]
 static void does_not_hold(const char *text)
 {
 	failure.assertion = false;

@@ -101,7 +101,7 @@ static bool is_heard(const struct shell *s)
 {
 	for (int n = 1; n <= world.nodes; n++) {
 		const struct shell *by = &world.shell[n];
-		const struct raft_member *named = by->alive && !by->old ? member_of(raft_config_latest(by->raft), s->name) : NULL;
+		const struct raft_member *named = by->alive && !by->old ? member_of(raft_config_latest(by->raft), s->name) : nullptr;
 
 		if (s->old && named && named->incarnation)
 			return false;

@@ -29,7 +29,7 @@ enum { LINES_MAX = 1000, LINE_BYTES = 48, STEPS_MAX = 200000, CHECK_SEEDS = SAMP
 
 static struct shell *shell_at(int n)
 {
-	return n <= world.nodes ? &world.shell[n] : NULL;
+	return n <= world.nodes ? &world.shell[n] : nullptr;
 }
 
 /* Who looks at the time may be on its way to what it is for all. */
@@ -121,7 +121,7 @@ static void open_run(void)
 
 static bool may(const struct command *c, char **word)
 {
-	struct shell *s = word[0] && word[0][0] == 'n' && !word[0][2] && !c->before ? &world.shell[word[0][1] - '0'] : NULL;
+	struct shell *s = word[0] && word[0][0] == 'n' && !word[0][2] && !c->before ? &world.shell[word[0][1] - '0'] : nullptr;
 
 	if (!s)
 		return true;
@@ -136,7 +136,7 @@ static bool may(const struct command *c, char **word)
 	if (c->f == do_join || c->f == do_leave || c->f == do_transfer)
 		return !word[1] || world.shell[shell_number(word[1])].name[0];
 	if (c->f == do_snapshot) {
-		uint64_t at = strtoull(word[1], NULL, 10), first = word[2] ? strtoull(word[2], NULL, 10) : at + 1;
+		uint64_t at = strtoull(word[1], nullptr, 10), first = word[2] ? strtoull(word[2], nullptr, 10) : at + 1;
 
 		return at <= s->applied && at > s->memory.snapshot.index && first > s->memory.base && first <= at + 1 &&
 		       !s->loading.index;
@@ -156,7 +156,7 @@ static bool perform(const char *line)
 	snprintf(copy, sizeof(copy), "%s", line);
 	while (n < WORDS_MAX && (word[n] = strtok_r(rest, " ", &rest)))
 		n++;
-	word[n] = NULL;
+	word[n] = nullptr;
 	command = command_find(word[0]);
 	if (!command->before)
 		wake();
@@ -169,7 +169,7 @@ static bool perform(const char *line)
 	return true;
 }
 
-__attribute__((format(printf, 1, 2)))
+[[gnu::format(printf, 1, 2)]]
 static bool say_line(const char *format, ...)
 {
 	char line[LINE_BYTES];
@@ -202,7 +202,7 @@ static int leader_of_all(void)
 static bool is_level(int leader)
 {
 	const struct shell *l = &world.shell[leader];
-	const struct CORE(config) *config = leader ? CORE(config_latest)(l->PROTOCOL) : NULL;
+	const struct CORE(config) *config = leader ? CORE(config_latest)(l->PROTOCOL) : nullptr;
 
 	for (uint32_t i = 0; config && i < config->count; i++) {
 		const struct shell *s = &world.shell[shell_number(config->member[i].name)];
@@ -210,7 +210,7 @@ static bool is_level(int leader)
 		if (s->applied != walker.last(l) || (!config->member[i].voter && !walker.stays_learner(s)))
 			return false;
 	}
-	return config != NULL;
+	return config != nullptr;
 }
 
 /* Of lines that were left out nothing may be left that is a cluster. */
@@ -290,7 +290,7 @@ static void repeat(const struct lines *lines)
 	}
 }
 
-/* What does not hold, and `done` is how it came to it; NULL: all holds.  Of these lines, or of a seed. */
+/* What does not hold, and `done` is how it came to it; nullptr: all holds.  Of these lines, or of a seed. */
 static const char *run_once(const struct lines *lines, uint64_t seed)
 {
 	open_run();
@@ -306,7 +306,7 @@ static const char *run_once(const struct lines *lines, uint64_t seed)
 		walk(seed);
 	world_release();
 	shell_configs_release();
-	return NULL;
+	return nullptr;
 }
 
 /* --- What is found --- */
@@ -378,7 +378,7 @@ static uint64_t search(uint64_t first, uint64_t last, double limit, const char *
 	char path[4096], what[sizeof(failure.what)];
 
 	for (uint64_t seed = first; seed <= last && seconds() < limit; seed++) {
-		const char *why = run_once(NULL, seed);
+		const char *why = run_once(nullptr, seed);
 
 		if (!why)
 			continue;
@@ -399,7 +399,7 @@ static uint64_t search(uint64_t first, uint64_t last, double limit, const char *
 static int replay(const char *path)
 {
 	FILE *f = fopen(path, "r");
-	const char *volatile why = NULL;
+	const char *volatile why = nullptr;
 
 	if (!f) {
 		fprintf(stderr, "walk: cannot open '%s': %s\n", path, strerror(errno));
@@ -412,21 +412,21 @@ static int replay(const char *path)
 		why = failure.what;
 	fclose(f);
 	printf("%s: %s%s\n", path, why ? "does not hold: " : "holds", why ? why : "");
-	return why != NULL;
+	return why != nullptr;
 }
 
 int main(int argc, char **argv)
 {
 	static const struct option options[] = {
-		{ "seeds", required_argument, NULL, 's' }, { "seconds", required_argument, NULL, 't' },
-		{ "into", required_argument, NULL, 'i' }, { NULL, 0, NULL, 0 },
+		{ "seeds", required_argument, nullptr, 's' }, { "seconds", required_argument, nullptr, 't' },
+		{ "into", required_argument, nullptr, 'i' }, { nullptr, 0, nullptr, 0 },
 	};
 	uint64_t first = 1, last = CHECK_SEEDS, failed;
 	double limit = INFINITY;
 	const char *into = ".";
 	int rc = 0;
 
-	for (int o; (o = getopt_long(argc, argv, "", options, NULL)) != -1;) {
+	for (int o; (o = getopt_long(argc, argv, "", options, nullptr)) != -1;) {
 		char *end = optarg;
 
 		if (o == 's')

@@ -92,7 +92,7 @@ static void assess_dates(struct tls_credentials *c, enum tls_authority a)
 	bool is_own_date;
 
 	chain.start = period_of_chain(c, a, 0).start;
-	is_own_date = chain.start > time(NULL) ? chain.start == own.start : chain.end == own.end;
+	is_own_date = chain.start > time(nullptr) ? chain.start == own.start : chain.end == own.end;
 	add_period(&c->summary, FLAW_DATES, own_path(c), is_own_date ? "certificate" : "an authority in its chain", chain);
 }
 
@@ -156,11 +156,11 @@ static bool has_separate_key(const struct tls_credentials *c)
 /* A host that only the system's roots vouch for can serve clients, so it may run. */
 static bool assess_trust(struct tls_credentials *c, enum tls_authority a, struct buf *why)
 {
-	const int error = verify_own(c, a, (struct requirements){ 0 }, NULL);
+	const int error = verify_own(c, a, (struct requirements){}, nullptr);
 
 	if (!error)
 		return true;
-	if (!verify_own(c, a, (struct requirements){ .trusts_system = true }, NULL)) {
+	if (!verify_own(c, a, (struct requirements){ .trusts_system = true }, nullptr)) {
 		flaws_add(&c->summary.flaws, a == TLS_HOSTS ? FLAW_PEERS : FLAW_WARNING, NOT_VALID "it was not signed by the "
 			     "authority in '%s', and hosts do not trust the system's roots", own_path(c), c->authority[a].path);
 		return true;
@@ -177,7 +177,7 @@ static bool assess_name(struct tls_credentials *c, const char *name, struct buf 
 {
 	X509 *certificate = sk_X509_value(c->own, 0);
 
-	if (X509_check_host(certificate, name, 0, X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT, NULL) != 1) {
+	if (X509_check_host(certificate, name, 0, X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT, nullptr) != 1) {
 		buf_printf(why, NOT_VALID "it was not issued to '%s'", own_path(c), name);
 		return false;
 	}
@@ -190,7 +190,7 @@ static bool assess_name(struct tls_credentials *c, const char *name, struct buf 
 static void assess_purpose(struct tls_credentials *c, int purpose, enum flaw_kind kind, const char *role)
 {
 	const struct requirements required = { .purpose = purpose, .security_level = SSL_CTX_get_security_level(c->context) };
-	const int error = verify_own(c, TLS_HOSTS, required, NULL);
+	const int error = verify_own(c, TLS_HOSTS, required, nullptr);
 
 	if (error == X509_V_ERR_INVALID_PURPOSE)
 		flaws_add(&c->summary.flaws, kind, NOT_VALID "its purposes, or those of its authority, exclude a %s: a host needs both "
@@ -201,11 +201,11 @@ static void assess_purpose(struct tls_credentials *c, int purpose, enum flaw_kin
 
 static void assess_client(struct tls_credentials *c)
 {
-	if (verify_own(c, TLS_CLIENTS, (struct requirements){ .purpose = X509_PURPOSE_SSL_CLIENT }, NULL) == X509_V_ERR_INVALID_PURPOSE)
+	if (verify_own(c, TLS_CLIENTS, (struct requirements){ .purpose = X509_PURPOSE_SSL_CLIENT }, nullptr) == X509_V_ERR_INVALID_PURPOSE)
 		flaws_add(&c->summary.flaws, FLAW_WARNING, NOT_VALID "its purposes exclude a client: it needs clientAuth", own_path(c));
 }
 
-/* Returns why two hosts with these files fail to connect, or NULL.  The sockets do not block, so the two sides take turns. */
+/* Returns why two hosts with these files fail to connect, or nullptr.  The sockets do not block, so the two sides take turns. */
 static const char *shake_hands(struct tls_stream *const side[2])
 {
 	size_t done = 0;
@@ -217,7 +217,7 @@ static const char *shake_hands(struct tls_stream *const side[2])
 			return tls_error(side[turn % 2]) ? tls_error(side[turn % 2]) : "the connection has ended";
 		done = progress == TLS_DONE ? done + 1 : 0;
 		if (done == 2)
-			return NULL;
+			return nullptr;
 	}
 	return "it does not finish";
 }
@@ -229,10 +229,10 @@ static void assess_handshake(struct tls_credentials *c, const char *name)
 	const char *error;
 	int fd[2];
 
-	if (flaws_first(&c->summary.flaws, FLAW_PEERS, NULL) || socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fd))
+	if (flaws_first(&c->summary.flaws, FLAW_PEERS, nullptr) || socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fd))
 		return;
 	outgoing = tls_stream_new(c, TLS_HOSTS, fd[0], name);
-	incoming = tls_stream_new(c, TLS_HOSTS, fd[1], NULL);
+	incoming = tls_stream_new(c, TLS_HOSTS, fd[1], nullptr);
 	error = shake_hands((struct tls_stream *[]){ outgoing, incoming });
 	if (error)
 		flaws_add(&c->summary.flaws, FLAW_PEERS, NOT_VALID "a handshake with it fails: %s", own_path(c), error);
@@ -278,7 +278,7 @@ static void assess_host(struct tls_credentials *c, const char *name)
 	assess_purpose(c, X509_PURPOSE_SSL_SERVER, FLAW_PURPOSE, "server");
 	assess_purpose(c, X509_PURPOSE_SSL_CLIENT, FLAW_PEERS, "client");
 	assess_clients_authority(c);
-	verify_own(c, TLS_HOSTS, (struct requirements){ 0 }, &chain);
+	verify_own(c, TLS_HOSTS, (struct requirements){}, &chain);
 	holder_identify(chain, &own);
 	if (revocations_cover(&c->summary.revocations[TLS_HOSTS], &own))
 		flaws_add(&c->summary.flaws, FLAW_PEERS, NOT_VALID "a list in '%s' revokes it", own_path(c),

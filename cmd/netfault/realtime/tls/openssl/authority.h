@@ -35,7 +35,7 @@ bool authority_has_issued(X509 *issuer, X509 *certificate);
 /* Verifies the certificate of a context that OpenSSL has prepared for a handshake. */
 bool authority_verify_prepared(const struct authority *, X509_STORE_CTX *);
 /*
- * Verifies a certificate, with the others that its holder sends.  Returns X509_V_OK or an error.  Unless `chain` is NULL, it gets
+ * Verifies a certificate, with the others that its holder sends.  Returns X509_V_OK or an error.  Unless `chain` is nullptr, it gets
  * the chain as far as that was built, which the caller frees with chain_free.
  */
 int authority_verify(const struct authority *, X509 *, STACK_OF(X509) *sent, struct requirements, STACK_OF(X509) **chain);

@@ -9,15 +9,15 @@
 
 const char *tls_unavailable(void)
 {
-	return NULL;
+	return nullptr;
 }
 
 /* --- The context --- */
 
 static bool configure(SSL_CTX *context)
 {
-	SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
-	SSL_CTX_set_cert_verify_callback(context, tls_stream_verify, NULL);
+	SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+	SSL_CTX_set_cert_verify_callback(context, tls_stream_verify, nullptr);
 	/* A resumed session would skip the verification, and a renegotiation could change the identity. */
 	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
 	SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
@@ -31,13 +31,13 @@ static bool configure(SSL_CTX *context)
 /* A file without a chain gets one from an authority's file.  It omits the root, which the other side has. */
 static STACK_OF(X509) *choose_chain(const struct tls_credentials *c)
 {
-	STACK_OF(X509) *chain = NULL;
+	STACK_OF(X509) *chain = nullptr;
 
 	if (sk_X509_num(c->own) > 1)
 		return X509_chain_up_ref(c->own);
 	for (enum tls_authority a = 0; a < TLS_AUTHORITIES && sk_X509_num(chain) < 2; a++) {
 		chain_free(chain);
-		authority_verify(&c->authority[a], sk_X509_value(c->own, 0), NULL, (struct requirements){ 0 }, &chain);
+		authority_verify(&c->authority[a], sk_X509_value(c->own, 0), nullptr, (struct requirements){}, &chain);
 	}
 	if (sk_X509_num(chain) > 1 && X509_self_signed(sk_X509_value(chain, sk_X509_num(chain) - 1), 0) == 1)
 		X509_free(sk_X509_pop(chain));
@@ -72,7 +72,7 @@ static bool create_context(struct tls_credentials *c, struct buf *why)
 
 static void warn_of_revoked_names(const struct tls_file *file, struct flaws *flaws)
 {
-	struct revocations misplaced = { 0 };
+	struct revocations misplaced = {};
 	size_t line_number;
 
 	(void)revocations_parse(&misplaced, (struct wire_text){ file->text.at, file->text.len }, &line_number);
@@ -144,7 +144,7 @@ static int compare_keys(const X509 *a, const X509 *b)
 	return EVP_PKEY_eq(X509_get0_pubkey(a), X509_get0_pubkey(b)) != 1;
 }
 
-/* Returns those of `older` that equal none of `current`, without references of their own.  `older` may be NULL. */
+/* Returns those of `older` that equal none of `current`, without references of their own.  `older` may be nullptr. */
 static STACK_OF(X509) *subtract(STACK_OF(X509) *older, STACK_OF(X509) *current, int (*compare)(const X509 *, const X509 *))
 {
 	STACK_OF(X509) *rest = sk_X509_new_null();
@@ -168,8 +168,8 @@ static void complete_revocations(struct tls_credentials *c, enum tls_authority a
 {
 	struct revocations *revocations = &c->summary.revocations[a];
 	STACK_OF(X509) *current = c->authority[a].all;
-	STACK_OF(X509) *departed = subtract(former ? former->known[a] : NULL, current, X509_cmp);
-	STACK_OF(X509) *former_issuers = subtract(is_renewal ? former->issuers[a] : NULL, current, compare_keys);
+	STACK_OF(X509) *departed = subtract(former ? former->known[a] : nullptr, current, X509_cmp);
+	STACK_OF(X509) *former_issuers = subtract(is_renewal ? former->issuers[a] : nullptr, current, compare_keys);
 
 	c->known[a] = unite(current, departed);
 	c->issuers[a] = unite(current, former_issuers);
@@ -204,7 +204,7 @@ static struct tls_credentials *credentials_new(const struct net_tls *o)
 	c->references = 1;
 	c->is_client = tls_is_client(o->name);
 	/* An exit handler would free the library under the thread that runs the handshakes. */
-	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, NULL);
+	OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
 	return c;
 }
 
@@ -212,7 +212,7 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned s
 					     struct buf *why)
 {
 	struct tls_credentials *c = credentials_new(o);
-	const bool is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : NULL, why) &&
+	const bool is_usable = tls_files_read(c->summary.file, o, set, former ? former->summary.file : nullptr, why) &&
 			       parse_in_turn(c, why);
 
 	for (enum tls_authority a = 0; is_usable && a < TLS_AUTHORITIES; a++)
@@ -220,7 +220,7 @@ struct tls_credentials *tls_credentials_load(const struct net_tls *o, unsigned s
 	if (is_usable && tls_assess(c, o->name, why))
 		return c;
 	tls_credentials_release(c);
-	return NULL;
+	return nullptr;
 }
 
 struct tls_credentials *tls_credentials_load_client(const struct net_tls *o, const struct tls_credentials *former, struct buf *why)
@@ -230,11 +230,11 @@ struct tls_credentials *tls_credentials_load_client(const struct net_tls *o, con
 
 	if (tls_files_read(c->summary.file, o, TLS_ALL_FILES & ~(1U << NET_TLS_CLIENTS), empty, why) && parse_certificate(c, why) &&
 	    parse_authority(c, TLS_HOSTS, why) && create_context(c, why)) {
-		complete_revocations(c, TLS_HOSTS, former, former != NULL);
+		complete_revocations(c, TLS_HOSTS, former, former != nullptr);
 		return c;
 	}
 	tls_credentials_release(c);
-	return NULL;
+	return nullptr;
 }
 
 struct tls_credentials *tls_credentials_retain(struct tls_credentials *c)

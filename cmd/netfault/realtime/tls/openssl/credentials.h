@@ -20,7 +20,7 @@ struct tls_credentials {
 
 /* The callback that verifies the other side's certificate, in stream.c. */
 int tls_stream_verify(X509_STORE_CTX *, void *unused);
-/* Adds the flaws and the dates to the summary, in assess.c.  Fails if the certificate is not that of `name`, which may be NULL. */
+/* Adds the flaws and the dates to the summary, in assess.c.  Fails if the certificate is not that of `name`, which may be nullptr. */
 bool tls_assess(struct tls_credentials *, const char *name, struct buf *why);
 
 #endif

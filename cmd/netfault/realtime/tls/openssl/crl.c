@@ -8,7 +8,7 @@
 
 enum { ENTRIES_POSITION = 3 };          /* among the sequences of the signed part */
 
-/* Removes the span's first element, and returns its contents.  `at` is NULL if there is none with a definite length. */
+/* Removes the span's first element, and returns its contents.  `at` is nullptr if there is none with a definite length. */
 static struct der_span next_element(struct der_span *span, bool *is_sequence)
 {
 	const unsigned char *at = span->at;
@@ -16,7 +16,7 @@ static struct der_span next_element(struct der_span *span, bool *is_sequence)
 	int tag, class;
 
 	if (at == span->end || ASN1_get_object(&at, &len, &tag, &class, span->end - at) & ~V_ASN1_CONSTRUCTED)
-		return (struct der_span){ 0 };
+		return (struct der_span){};
 	*is_sequence = class == V_ASN1_UNIVERSAL && tag == V_ASN1_SEQUENCE;
 	span->at = at + len;
 	return (struct der_span){ at, span->at };
@@ -61,11 +61,11 @@ static bool split(struct crl *list, struct der_span all, struct buf *header)
 
 bool crl_parse(struct crl *list, unsigned char *der, long len)
 {
-	struct buf header = { 0 };
+	struct buf header = {};
 
 	*list = (struct crl){ .der = der };
 	if (split(list, (struct der_span){ der, der + len }, &header))
-		list->header = d2i_X509_CRL(NULL, &(const unsigned char *){ (unsigned char *)header.at }, (long)header.len);
+		list->header = d2i_X509_CRL(nullptr, &(const unsigned char *){ (unsigned char *)header.at }, (long)header.len);
 	buf_release(&header);
 	return list->header;
 }
@@ -95,7 +95,7 @@ X509_REVOKED *crl_next_entry(struct crl *list)
 {
 	struct der_span *entries = &list->entries;
 
-	return entries->at == entries->end ? NULL : d2i_X509_REVOKED(NULL, &entries->at, entries->end - entries->at);
+	return entries->at == entries->end ? nullptr : d2i_X509_REVOKED(nullptr, &entries->at, entries->end - entries->at);
 }
 
 bool crl_skip_entries(struct crl *list)

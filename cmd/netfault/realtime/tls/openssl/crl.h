@@ -22,7 +22,7 @@ struct crl {
 bool crl_parse(struct crl *, unsigned char *der, long len);
 void crl_release(struct crl *);
 bool crl_is_signed_by(const struct crl *, const X509 *issuer);
-/* Parses and removes the first entry.  Returns NULL after the last one, or at a damaged one.  The caller frees the result. */
+/* Parses and removes the first entry.  Returns nullptr after the last one, or at a damaged one.  The caller frees the result. */
 X509_REVOKED *crl_next_entry(struct crl *);
 /* Parses the remaining entries.  Returns false if one is damaged. */
 bool crl_skip_entries(struct crl *);

@@ -24,7 +24,7 @@ uint64_t issuer_key_tag(const X509 *issuer)
 
 uint64_t issuer_name_tag(const X509_NAME *name)
 {
-	return X509_NAME_hash_ex(name, NULL, NULL, NULL);
+	return X509_NAME_hash_ex(name, nullptr, nullptr, nullptr);
 }
 
 uint64_t serial_tag(uint64_t issuer_tag, const ASN1_INTEGER *serial)
@@ -41,7 +41,7 @@ uint64_t anchor_tag(const X509 *certificate)
 {
 	const ASN1_BIT_STRING *signature;
 
-	X509_get0_signature(&signature, NULL, certificate);
+	X509_get0_signature(&signature, nullptr, certificate);
 	return tag_of(0, signature);
 }
 
@@ -53,7 +53,7 @@ static int next_common_name(const X509 *certificate, int after)
 /* Writes '?' for each character that a plain name may not contain, and for an overlong name.  Returns the tag of the name. */
 static uint64_t read_common_name(const X509 *certificate, int at, char name[static WIRE_NAME_BYTES_MAX + 1])
 {
-	unsigned char *text = NULL;
+	unsigned char *text = nullptr;
 	const int len = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(X509_get_subject_name(certificate), at)));
 	char parsed[WIRE_NAME_BYTES_MAX + 1];
 
@@ -102,7 +102,7 @@ static void read_alternative_name(const GENERAL_NAME *entry, char name[static WI
 /* Writes the only DNS or URI name, or '?'.  A valid common name takes the place of the DNS names, also for revocations. */
 static void read_alternative_names(const X509 *certificate, struct tls_identity *identity, char only[static WIRE_NAME_BYTES_MAX + 1])
 {
-	GENERAL_NAMES *all = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+	GENERAL_NAMES *all = X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr);
 	size_t count = 0;
 
 	memcpy(only, "?", 2);
@@ -150,7 +150,7 @@ static void tag_serials(STACK_OF(X509) *chain, uint64_t *tag)
 void holder_identify(STACK_OF(X509) *chain, struct tls_identity *identity)
 {
 	const X509 *certificate = sk_X509_value(chain, 0);
-	unsigned char *key = NULL;
+	unsigned char *key = nullptr;
 	const int len = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &key);
 
 	memset(identity, 0, sizeof(*identity));
@@ -170,7 +170,7 @@ static bool is_dns_name(const GENERAL_NAME *entry, const char *name)
 
 bool holder_has_name(const X509 *certificate, const char *name)
 {
-	GENERAL_NAMES *others = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+	GENERAL_NAMES *others = X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr);
 	const int at = next_common_name(certificate, -1);
 	char common[WIRE_NAME_BYTES_MAX + 1] = "?";
 	bool found;
@@ -189,7 +189,7 @@ static bool has_literal_name(X509 *certificate, const char *prefix, const char *
 	char joined[WIRE_NAME_BYTES_MAX + sizeof("*.")];
 
 	snprintf(joined, sizeof(joined), "%s%s", prefix, name);
-	return X509_check_host(certificate, joined, 0, X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1;
+	return X509_check_host(certificate, joined, 0, X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS, nullptr) == 1;
 }
 
 bool holder_serves_name(X509 *certificate, const char *name)

@@ -8,7 +8,7 @@
 
 struct list_issuer {
 	uint64_t name_tag;
-	X509 *signer;                   /* in the authority's file, or NULL */
+	X509 *signer;                   /* in the authority's file, or nullptr */
 };
 
 struct reader {
@@ -54,13 +54,13 @@ static X509 *find_signer(const struct authority *a, const struct crl *list)
 		if (!X509_NAME_cmp(X509_get_subject_name(candidate), X509_CRL_get_issuer(list->header)) && crl_is_signed_by(list, candidate))
 			return candidate;
 	}
-	return NULL;
+	return nullptr;
 }
 
 /* A delta list uses this reason to end a suspension. */
 static bool is_removal(const X509_REVOKED *entry)
 {
-	ASN1_ENUMERATED *reason = X509_REVOKED_get_ext_d2i(entry, NID_crl_reason, NULL, NULL);
+	ASN1_ENUMERATED *reason = X509_REVOKED_get_ext_d2i(entry, NID_crl_reason, nullptr, nullptr);
 	const bool removes = reason && ASN1_ENUMERATED_get(reason) == CRL_REASON_REMOVE_FROM_CRL;
 
 	ASN1_ENUMERATED_free(reason);
@@ -70,7 +70,7 @@ static bool is_removal(const X509_REVOKED *entry)
 /* An entry may name the issuer of its certificate, which then also applies to the entries after it. */
 static bool is_for_issuer(const X509_REVOKED *entry, const X509_NAME *issuer, bool previous_was)
 {
-	GENERAL_NAMES *names = X509_REVOKED_get_ext_d2i(entry, NID_certificate_issuer, NULL, NULL);
+	GENERAL_NAMES *names = X509_REVOKED_get_ext_d2i(entry, NID_certificate_issuer, nullptr, nullptr);
 	bool is = !names && previous_was;
 
 	for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {

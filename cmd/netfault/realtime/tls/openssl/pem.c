@@ -52,7 +52,7 @@ static bool ends_within_first_line(const char *text)
 	return *last && !strncmp(last, BEGIN, strnlen(last, strlen(BEGIN)));
 }
 
-/* Returns a common mistake that keeps OpenSSL from reading some of the text, or NULL. */
+/* Returns a common mistake that keeps OpenSSL from reading some of the text, or nullptr. */
 static const char *find_mistake(const struct buf *text)
 {
 	const char *start = text->at + (strncmp(text->at, BYTE_ORDER_MARK, 3) ? 0 : 3);
@@ -72,7 +72,7 @@ static const char *find_mistake(const struct buf *text)
 	for (const char *block = start; (block = strstr(block, BEGIN)); block++)
 		if (block != start && block[-1] != '\n')
 			return "'-----BEGIN' is not at the start of its line: a newline is missing, or a space or byte order mark precedes it";
-	return NULL;
+	return nullptr;
 }
 
 /* Call after a block could not be read.  True if that was because none is left. */
@@ -99,14 +99,14 @@ STACK_OF(X509) *pem_parse_certificates(const struct tls_file *file, struct flaws
 	const char *mistake = find_mistake(&file->text);
 	BIO *in = open_text(file);
 
-	for (X509 *next; (next = PEM_read_bio_X509_AUX(in, NULL, refuse_passphrase, &(bool){ false }));)
+	for (X509 *next; (next = PEM_read_bio_X509_AUX(in, nullptr, refuse_passphrase, &(bool){ false }));)
 		if (!sk_X509_push(all, next))
 			die_of_memory(sizeof(void *));
 	BIO_free(in);
 	if (!is_at_end() || sk_X509_num(all) <= 0) {
 		explain_failure(file, "certificate", why);
 		sk_X509_pop_free(all, X509_free);
-		return NULL;
+		return nullptr;
 	}
 	if (mistake)
 		flaws_add(flaws, FLAW_UNUSABLE_PART, "a part of '%s' is ignored: %s", file->path, mistake);
@@ -120,7 +120,7 @@ bool pem_parse_lists(const struct tls_file *file, void (*use)(struct crl *, void
 	unsigned char *der;
 	long len;
 
-	while (is_valid && PEM_bytes_read_bio(&der, &len, NULL, PEM_STRING_X509_CRL, in, refuse_passphrase, &(bool){ false })) {
+	while (is_valid && PEM_bytes_read_bio(&der, &len, nullptr, PEM_STRING_X509_CRL, in, refuse_passphrase, &(bool){ false })) {
 		struct crl list;
 
 		is_valid = crl_parse(&list, der, len);
@@ -142,8 +142,8 @@ EVP_PKEY *pem_parse_key(const struct tls_file *file, const X509 *certificate, st
 {
 	BIO *in = open_text(file);
 	bool is_encrypted = false;
-	EVP_PKEY *key = PEM_read_bio_PrivateKey(in, NULL, refuse_passphrase, &is_encrypted);
-	const char *mistake = key ? NULL : find_mistake(&file->text);
+	EVP_PKEY *key = PEM_read_bio_PrivateKey(in, nullptr, refuse_passphrase, &is_encrypted);
+	const char *mistake = key ? nullptr : find_mistake(&file->text);
 
 	BIO_free(in);
 	if (key && X509_check_private_key(certificate, key))
@@ -155,5 +155,5 @@ EVP_PKEY *pem_parse_key(const struct tls_file *file, const X509 *certificate, st
 	else
 		buf_printf(why, "'%s' does not contain the private key of its certificate", file->path);
 	EVP_PKEY_free(key);
-	return NULL;
+	return nullptr;
 }

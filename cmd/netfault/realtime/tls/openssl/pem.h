@@ -11,7 +11,7 @@
 /* Returns the reason for this thread's first error, and clears all errors. */
 const char *tls_pop_reason(void);
 
-/* Each of these returns NULL or false on failure, and appends the reason to `why`. */
+/* Each of these returns nullptr or false on failure, and appends the reason to `why`. */
 
 /* There must be at least one.  Warns of a block that OpenSSL skips. */
 STACK_OF(X509) *pem_parse_certificates(const struct tls_file *, struct flaws *, struct buf *why);

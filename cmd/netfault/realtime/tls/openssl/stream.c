@@ -16,7 +16,7 @@
 
 struct tls_stream {
 	struct tls_credentials *credentials;    /* a reference until tls_confirm, because a reload may replace them */
-	SSL *ssl;                       /* NULL before the first step, so a silent caller costs little */
+	SSL *ssl;                       /* nullptr before the first step, so a silent caller costs little */
 	enum tls_authority authority;
 	int fd;
 	char *server;
@@ -31,7 +31,7 @@ struct tls_stream *tls_stream_new(struct tls_credentials *c, enum tls_authority 
 	struct tls_stream *s = must_calloc(1, sizeof(*s));
 
 	*s = (struct tls_stream){ .credentials = tls_credentials_retain(c), .authority = authority, .fd = fd, .sink.fd = fd };
-	s->server = server ? must_strdup(server) : NULL;
+	s->server = server ? must_strdup(server) : nullptr;
 	return s;
 }
 
@@ -125,10 +125,10 @@ static int verify_again(const struct tls_stream *s, const struct tls_credentials
 	const struct requirements required = { .purpose = purpose, .checks_dates = true };
 
 	return authority_verify(&current->authority[s->authority], SSL_get0_peer_certificate(s->ssl), SSL_get_peer_cert_chain(s->ssl),
-				required, NULL);
+				required, nullptr);
 }
 
-/* Returns why the other side is refused, or NULL.  The handshake has checked only the purpose that it needs itself. */
+/* Returns why the other side is refused, or nullptr.  The handshake has checked only the purpose that it needs itself. */
 static const char *find_refusal(const struct tls_stream *s, const struct tls_credentials *current)
 {
 	int error = X509_V_OK;
@@ -141,17 +141,17 @@ static const char *find_refusal(const struct tls_stream *s, const struct tls_cre
 	if (error)
 		return describe_verification(s, error);
 	if (s->authority == TLS_CLIENTS)
-		return NULL;
+		return nullptr;
 	if (!s->server && verify_again(s, current, X509_PURPOSE_SSL_SERVER))
 		return "the certificate's purposes exclude a server, so it is not a host's";
-	return tls_is_revoked(s, current) ? "the certificate is revoked" : NULL;
+	return tls_is_revoked(s, current) ? "the certificate is revoked" : nullptr;
 }
 
 bool tls_confirm(struct tls_stream *s, const struct tls_credentials *current)
 {
 	s->error = find_refusal(s, current);
 	tls_credentials_release(s->credentials);
-	s->credentials = NULL;
+	s->credentials = nullptr;
 	SSL_set0_wbio(s->ssl, sink_new_bio(&s->sink));
 	return !s->error;
 }
