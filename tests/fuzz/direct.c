@@ -53,7 +53,7 @@ static void *serve(void *node)
 	char *text = nullptr;
 	size_t room = 0;
 
-	CHECK(in != NULL);
+	CHECK(in != nullptr);
 	for (ssize_t len; (len = getline(&text, &room, in)) > 0;) {
 		struct buf fields = {};
 		struct wire_line line;
@@ -189,9 +189,9 @@ static struct buf run(struct wire_text input, bool is_direct)
 	kv_apply(node.kv, ++node.index, mark, strlen(mark), &result);
 	CHECK(!socketpair(AF_UNIX, SOCK_STREAM, 0, pair));
 	node.socket = pair[1];
-	CHECK(!pthread_create(&thread, NULL, serve, &node));
+	CHECK(!pthread_create(&thread, nullptr, serve, &node));
 	run_kv_redis(pair[0], input, is_direct, &result);
-	CHECK(!pthread_join(thread, NULL));
+	CHECK(!pthread_join(thread, nullptr));
 	kv_read(node.kv, list, strlen(list), &result);
 	kv_free(node.kv);
 	return result;

@@ -54,7 +54,7 @@ static const char *checked(struct world *w)
 
 	w->other.len = 0;
 	buf_printf(&w->other, "{%.*s}", (int)w->reply.len, w->reply.at);
-	CHECK(w->reply.len && !json_scan(&scan, w->other.at, w->other.len, NULL, 0, NULL));
+	CHECK(w->reply.len && !json_scan(&scan, w->other.at, w->other.len, nullptr, 0, nullptr));
 	buf_putc(&w->reply, '\0');
 	return w->reply.at;
 }

@@ -13,7 +13,7 @@ static void check_output(struct player *player, size_t expected_scripts)
 	char *text;
 	FILE *out = open_memstream(&text, &len);
 
-	CHECK(out != NULL);
+	CHECK(out != nullptr);
 	player_write(player, out);
 	CHECK(fclose(out) == 0);
 	CHECK(strlen(text) == len);
@@ -31,7 +31,7 @@ static void play(const char *path, enum player_format format, uint64_t from_ns)
 	struct trace_event event;
 	bool can_write = false;
 
-	CHECK(reader != NULL);
+	CHECK(reader != nullptr);
 	while (trace_next(reader, &event) > 0) {
 		can_write = player_add(player, &event, &excess);
 		if (!can_write)

@@ -285,7 +285,7 @@ static void check_foreign_json(struct wire_text text, unsigned database)
 		return;
 	canon_add(&canonical, value.json);
 	value = read_canonical(&canonical);
-	CHECK(encoding_decode_value(&value, &scratch).p != NULL);
+	CHECK(encoding_decode_value(&value, &scratch).p != nullptr);
 	if (encoding_decode_key(&key, database, value)) {
 		encoding_put_key(&encoded, database, text_of(&key));
 		CHECK(wire_text_equal(text_of(&encoded), value.json));

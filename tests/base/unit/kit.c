@@ -185,8 +185,8 @@ static void digits_end_at_the_bound_and_refuse_overflow(void **state)
 	assert_true(n == UINT64_MAX);
 	assert_ptr_equal(digits_read(most, most + 2, &n), most + 2);
 	assert_int_equal(n, 18);
-	assert_null(digits_read("18446744073709551616", NULL, &n));
-	assert_null(digits_read("-1", NULL, &n));
+	assert_null(digits_read("18446744073709551616", nullptr, &n));
+	assert_null(digits_read("-1", nullptr, &n));
 	assert_null(digits_read(most, most, &n));
 }
 

@@ -187,7 +187,7 @@ static void lin_names_the_malformed_operation(void **state)
 		const struct lin_op ops[] = { { .called = 1, .returned = 2 }, malformed[i] };
 		uint32_t bad;
 
-		assert_null(lin_new(ops, 2, &(struct lin_options){ 0 }));
+		assert_null(lin_new(ops, 2, &(struct lin_options){}));
 		assert_non_null(lin_ops_wrong(ops, 2, &bad));
 		assert_int_equal(bad, 1);
 	}

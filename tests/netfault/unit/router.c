@@ -255,7 +255,7 @@ static void only_an_error_in_reply_to_init_is_reported(void **state)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		*message = '\0';
 		send_line(&ends[0], "n1", "net", cases[i].body);
-		assert_true(cases[i].why ? strstr(message, cases[i].why) != NULL : !*message);
+		assert_true(cases[i].why ? strstr(message, cases[i].why) != nullptr : !*message);
 	}
 }
 

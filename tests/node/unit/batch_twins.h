@@ -182,7 +182,7 @@ static inline void twins_pack(struct twins *t)
 
 	t->entry.len = 0;
 	batch_put(&t->entry, t->command, t->count);
-	CHECK(!json_scan(&scan, t->entry.at, t->entry.len, NULL, 0, NULL));
+	CHECK(!json_scan(&scan, t->entry.at, t->entry.len, nullptr, 0, nullptr));
 }
 
 static inline void compare_command(void *context, uint32_t position, struct wire_text reply)

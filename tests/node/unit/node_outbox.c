@@ -290,7 +290,7 @@ static void a_large_batch_is_sent_before_the_turn_ends(void **state)
 	forward("n2", 1, json_text("{'padding':'%*s'}", 1 << 18, ""));
 	forward("n2", 2, write_of(20));
 	/* This peer does not understand fragments. */
-	assert_true(outbox_receive(node.outbox, line_from("n2", "{'type':'status_ok','in_reply_to':2}"), &(struct link_news){ 0 }));
+	assert_true(outbox_receive(node.outbox, line_from("n2", "{'type':'status_ok','in_reply_to':2}"), &(struct link_news){}));
 	outbox_run_links(node.outbox);
 	expect_sent("n2", "{'epoch':3,'requests':[{'id':1}]}");
 	outbox_send_forwards(node.outbox, 3);

@@ -12,7 +12,7 @@ static void fragment_arrives(enum lane lane, int seq)
 	outbox_receive(node.outbox, line_from("n2",
 		"{'type':'fragment','stream':5,'seq':%d,'lane':%d,'offset':%d,'bytes':90000,'data':'x'}", seq, lane, seq), &news);
 	assert_int_equal(news.arrived, 1U << lane);
-	assert_false(outbox_next_delivery(node.outbox, TEXT("n2"), &(struct flow_delivery){ 0 }));
+	assert_false(outbox_next_delivery(node.outbox, TEXT("n2"), &(struct flow_delivery){}));
 	settle();
 	expect_sent("n2", "{'type':'fragment_ok'}");
 }

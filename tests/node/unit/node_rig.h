@@ -315,7 +315,7 @@ static inline void load_directory(void)
 	uint64_t budget = UINT64_MAX;
 
 	assert_false(storage_open(node.storage, &(struct store_options){
-		.dir = *disk.directory ? disk.directory : NULL, .kind = "raft", .id = "n1", .cluster = "[\"n1\",\"n2\",\"n3\"]",
+		.dir = *disk.directory ? disk.directory : nullptr, .kind = "raft", .id = "n1", .cluster = "[\"n1\",\"n2\",\"n3\"]",
 		.segment_bytes = rig.setup.on_disk ? SEGMENT_BYTES : 0,
 	}, &report));
 	if (node.consensus)

@@ -65,9 +65,9 @@ static void narrowing_keeps_the_best_and_then_the_earliest(void **unused)
 	(void)unused;
 	for (uint32_t i = 0; i < 6; i++)
 		assert_non_null(add(&set, i, scores[i]));
-	assert_false(search_set_narrow(&set, 0, body, NULL));
-	assert_false(search_set_narrow(&set, 6, body, NULL));
-	assert_true(search_set_narrow(&set, 4, body, NULL));
+	assert_false(search_set_narrow(&set, 0, body, nullptr));
+	assert_false(search_set_narrow(&set, 6, body, nullptr));
+	assert_true(search_set_narrow(&set, 4, body, nullptr));
 	for (uint32_t i = 0; i < 6; i++)
 		assert_int_equal(!config_dropped(search_set_at(&set, i)), kept[i]);
 	memory_release(&memory);
@@ -80,7 +80,7 @@ static void extend(struct search_frame *f, uint32_t op)
 	memcpy(abandoned, config, sizeof(abandoned));
 	assert_true(search_trail_add(f, abandoned, (struct search_mark){ UINT32_MAX, 0 }));
 	assert_true(search_trail_add(f, config, (struct search_mark){ op, 0 }));
-	assert_true(search_trail_sweep(f, NULL));
+	assert_true(search_trail_sweep(f, nullptr));
 }
 
 static void sweeps_keep_the_order_of_a_checkpoint(void **unused)
