@@ -28,7 +28,7 @@ refuses() {
 simulate() {
 	jq -cn '[inputs] | to_entries[] | {at: (2e9 + .key * 2e7), src: "c", dest: (.value.dest // "n1"),
 		body: (.value + {msg_id: .key} | del(.dest))}' >requests
-	netfault --lockstep --seed "${seed:-1}" --until 12s --delay 1ms -n 3 -- \
+	netfault --lockstep --seed "${seed:-1}" --until "${until:-12s}" --delay 1ms -n 3 -- \
 		"${program:-$NODE}" --data "{id}${suffix-}" --segment-size 64K "$@" <requests >replies 2>log
 }
 
