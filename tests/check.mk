@@ -48,9 +48,9 @@ soak: deps  ## raft-node and paxos-node in real time under SIGKILL, SIGSTOP and 
 	@$(MAKE) $(SUBMAKE) all
 	@BUILD=$(BUILD) tests/long/soak -t $(or $(TIME),10m)
 
-# The suites on upgrades run the earlier releases.
+# The suites on upgrades run the previous release.
 releases: peers-deps
-	@bash -ec '. tests/node/releases.bash; build_releases'
+	@bash -ec '. tests/node/releases.bash; build_previous_release'
 
 # A core may call only memory functions: no I/O, clock, random source, locale or environment.
 PURE       = $(wildcard lib/core/* cmd/*/core/*)

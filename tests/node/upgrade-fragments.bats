@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A cluster upgrades from 0.3.0, which has no fragments, under a load of large and small values.  It runs in virtual time.
+# A cluster on slow links upgrades from the previous release under a load of large and small values, in virtual time.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:peers
 # inputs: .git kvload lincheck netfault paxos-node raft-node
 # shellcheck disable=SC2154 # node.bash and releases.bash set bin and older
@@ -28,8 +28,8 @@ applied() {
 # alive after the last write.
 rolling_upgrade() {
 	local restart node
-	from aa330d5f
-	printf '%s\n' "$older/bin" "$bin" | tee n1.versions >n3.versions
+	require_previous_release
+	printf '%s\n' "$older" "$bin" | tee n1.versions >n3.versions
 	cat n1.versions n1.versions >n2.versions
 	cat >next-version <<-'END'
 		directory=$(head -n 1 "$2.versions")
@@ -57,18 +57,16 @@ rolling_upgrade() {
 	assert_equal "$(grep -cE '^(small|large): .*"unknown":0,"unanswered":0,"failed":0' log)" 2
 	assert_equal "$(grep '"list_ok"' replies | jq -c .body.items | uniq -c | awk '{ print $1 }')" 3
 	assert [ "$(applied n2 12900)" -gt "$(applied n1 12000)" ]
-	assert_equal "$(fragments n1 0 3) $(fragments n2 0 6) $(fragments n3 0 16)" '0 0 0'
-	assert_equal "$(fragments n2 12 13)" 0
-	assert [ "$(fragments n2 6 9)" -gt 0 ]
-	assert [ "$(fragments n2 13 20)" -gt 0 ]
-	assert [ "$(fragments n3 16 20)" -gt 0 ]
+	echo "# each release sends fragments to the other"
+	assert [ "$(fragments n1 3 5)" -gt 0 ]
+	assert [ "$(fragments n2 10 13)" -gt 0 ]
 }
 
-@test "raft-node: a cluster upgrades from 0.3.0 under load, and only upgraded nodes get fragments" {
+@test "raft-node: large values cross slow links during an upgrade and a downgrade" {
 	rolling_upgrade raft-node
 }
 
 # bats test_tags=long
-@test "paxos-node: a cluster upgrades from 0.3.0 under load, and only upgraded nodes get fragments" {
+@test "paxos-node: large values cross slow links during an upgrade and a downgrade" {
 	rolling_upgrade paxos-node
 }

@@ -1,4 +1,4 @@
-# upgrade: a cluster of three hosts under load, each of which runs an older release or the current one.
+# upgrade: a cluster of three hosts under load, each of which runs the previous release or the current one.
 # shellcheck disable=SC2154 # releases.bash sets top and older
 
 bats_require_minimum_version 1.5.0
@@ -8,6 +8,7 @@ load ../lib/eventually.bash
 load releases.bash
 
 setup() {
+	require_previous_release
 	today=$(cd "${FAULTLINE_BIN:-$top/build/bin}" && pwd)
 	PATH=$today:$PATH
 	cd "$BATS_TEST_TMPDIR" || return
@@ -16,7 +17,6 @@ setup() {
 
 teardown() {
 	local name
-	[ ! -d database ] || DIR=database faultline database stop
 	[ -z "${pids[witnesses]-}" ] || stop witnesses		# while its clients still have a cluster
 	for name in "${!pids[@]}"; do
 		stop "$name"
@@ -36,13 +36,13 @@ stop() {
 	unset "pids[$1]"
 }
 
-# host BIN NODE: the host's network and its node, which forgets its log soon.  Without a netfault in BIN it is today's.
+# host BIN NODE: the host's network and its node, which forgets its log soon.
 host() {
 	local peer peers=()
 	for peer in n1 n2 n3; do
 		[ "$peer" = "$2" ] || peers+=(--peer "$peer=unix:$peer")
 	done
-	spawn "$2" "$(PATH=$1:$PATH command -v netfault)" --listen "unix:$2" "${peers[@]}" \
+	spawn "$2" netfault --listen "unix:$2" "${peers[@]}" \
 		-n "$2=exec '$1/$node' --data data-$2 --snapshot-every 40 --segment-size 64K --election-timeout 1s-2s"
 }
 
@@ -89,7 +89,6 @@ away() {
 	for other in "${others[@]}"; do
 		eventually is "$other" ".first_index > $last + 40"
 	done
-	[ "$forgets" != "$1" ] || rm -r "data-$1"
 	host "$2" "$1"
 	eventually is "$1" '.counters.snapshots_installed > 0'
 	ask wait caught-up "$1"
@@ -102,11 +101,11 @@ restart() {
 	ask wait caught-up "$1"
 }
 
-# begin NODE: a cluster of the older release, under load.
+# begin NODE: a cluster of the previous release, under load.
 begin() {
-	node=$1 written=0 forgets=
+	node=$1 written=0
 	for name in n1 n2 n3; do
-		host "$older/bin" "$name"
+		host "$older" "$name"
 	done
 	spawn clients netfault --listen unix:clients --peer n1=unix:n1 --peer n2=unix:n2 --peer n3=unix:n3
 	ask wait leader
@@ -131,52 +130,4 @@ judge() {
 	for name in n2 n3; do
 		ask --to "$name" list | diff state -
 	done
-}
-
-# simulate PROGRAM SECONDS [OPTION...] <REQUESTS: three nodes in virtual time.
-simulate() {
-	netfault --lockstep --seed 1 --until "$2s" --delay 1ms "${@:3}" -n 3 -- "$1" --data "$node-{id}" >replies 2>log
-}
-
-# --- Single steps in virtual time, where the leader is certain ---
-
-# request SECOND NODE FIELDS: the second is also the request's id.
-request() {
-	printf '{"at":%d000000000,"src":"c","dest":"%s","body":{"msg_id":%d,%s}}\n' "$1" "$2" "$1" "$3"
-}
-
-# reply SECOND FILTER
-reply() {
-	jq -rc ".body | select(.in_reply_to == $1) | $2" replies
-}
-
-# mixed RELEASE RELEASE RELEASE [RELEASE] <REQUESTS: runs n1 to n3, and n4 as a node that can join.  n1 leads from second 2.
-# A release is `old`, `new`, `upgraded` (old until the node restarts), `downgraded` (new until the node restarts),
-# `late` (down until the node restarts, then old) or `down`.  The nodes' messages are in the file `log`.
-mixed() {
-	{ request 1 n1 '"type":"transfer","to":"n1"' && cat; } | run_mixed "$@"
-	assert_equal "$(reply 1 .type)" transfer_ok
-}
-
-# The same, with any leader.
-run_mixed() {
-	local release command id=0 nodes=()
-	for release; do
-		id=$((id + 1))
-		case $release in
-		old) command="bin='$older/bin'" ;;
-		new) command="bin='$today'" ;;
-		upgraded) command="bin='$older/bin'; mkdir started-$node-n$id 2>/dev/null || bin='$today'" ;;
-		downgraded) command="bin='$today'; mkdir started-$node 2>/dev/null || bin='$older/bin'" ;;
-		late) command="bin='$older/bin'; ! mkdir started-$node 2>/dev/null || exit" ;;
-		down) command='exit 0' ;;
-		esac
-		command+="; exec \"\$bin/$node\" --data $node-n$id"
-		((id < 4)) || command+=' --join'
-		nodes+=(-n "n$id=$command")
-	done
-	cat >requests
-	netfault --lockstep --seed 1 --until 15s --delay 1ms --members n1,n2,n3 "${nodes[@]}" <requests >replies 2>log ||
-		[[ " $* " == *" down "* || " $* " == *" late "* ]]	# netfault fails if a node exits
-	cut -c -300 replies log
 }
