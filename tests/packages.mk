@@ -14,7 +14,7 @@ PEERS_PACKAGES = git g++ $(CLANG) libc6-dev-arm64-cross pkg-config gdb golang-go
 	python3-uhashring python3-redis node-redis librdkafka1 sqlite3 prometheus prometheus-node-exporter chromium \
 	etcd-server python3-django-redis python3-limits php-cli php-redis php-illuminate-cache php-illuminate-redis \
 	php-malkusch-lock ruby-redis ruby-rack-attack python3-celery python3-tooz btrfs-progs busybox-static musl-tools \
-	nats-server graphite-carbon carbon-c-relay golang-github-shopify-sarama-dev $(SAN_PACKAGES)
+	nats-server graphite-carbon carbon-c-relay golang-github-shopify-sarama-dev uuid-runtime $(SAN_PACKAGES)
 
 # The headers that the C files under tests include.
 TEST_HEADERS  = libcmocka-dev libmemcached-dev libnghttp2-dev

@@ -254,7 +254,7 @@ void sys_open(struct thread *t)
 	struct statx x;
 	bool exists;
 
-	if (!file_path(t, dir, name, path) || hides(t, path, -ENOENT) || fifo_open(t, path))
+	if (!file_path(t, dir, name, path) || hides(t, path, -ENOENT) || libuuid_open(t, path, (int)flags) || fifo_open(t, path))
 		return;
 	if (!(flags & OPEN_CHANGES)) {
 		proc_call(t, dir, name);

@@ -6,6 +6,7 @@
  */
 #include "cmd/simtime/files/changes.h"
 #include "cmd/simtime/files/handlers.h"
+#include "cmd/simtime/files/special.h"
 #include "cmd/simtime/kit/config.h"
 #include "cmd/simtime/time/time.h"
 
@@ -387,6 +388,8 @@ void sys_connect(struct thread *t)
 	struct sockaddr_storage to = {};
 	long result;
 
+	if (libuuid_connect(t))
+		return;
 	sched.fds_changed = true;
 	if (blocks)
 		result = inject_nonblocking(t, fd, t->call);

@@ -48,6 +48,11 @@ static void on_fatal_signal(int signal, siginfo_t *info, void *context)
 	raise(signal);
 }
 
+unsigned notice_party(void)
+{
+	return party;
+}
+
 bool notice_refusal(const char *text)
 {
 	if (channel < 0)
