@@ -18,6 +18,16 @@ hash_of() {
 	assert_equal "$(hash_of --key-encoding hex --explain 0x)" "$(hash_of --explain '')"
 }
 
+@test "each digit of hex and of both base64 alphabets has its value" {
+	local digits hex
+	digits=$(printf %s {A..Z} {a..z} {0..9})
+	hex=$(base64 -d <<<"$digits+/" | od -An -v -t x1 | tr -d ' \n')
+	expected=$(hash_of --key-encoding hex --explain "$hex")
+	for spelling in "hex:${hex^^}" "base64:$digits"{+/,-_}; do
+		assert_equal "$(hash_of --key-encoding "${spelling%:*}" --explain="${spelling#*:}")" "$expected"
+	done
+}
+
 @test "every mode places the decoded keys and prints them as given" {
 	seq -f 'x{%.0f}' 1000 1999 >plain
 	encode='s/x\{(.)(.)(.)(.)\}/787B3\13\23\33\47d/'
