@@ -9,9 +9,9 @@ bats_load_library bats-support
 bats_load_library bats-assert
 load company.bash
 
-# The trial start of the node is left out.
+# check_files [WRAPPER...]: the trial start of the node is left out.
 check_files() {
-	netfault --certificate-name n1 --certificate n1/tls/tls.crt --certificate-key n1/tls/tls.key \
+	"$@" netfault --certificate-name n1 --certificate n1/tls/tls.crt --certificate-key n1/tls/tls.key \
 		--hosts-authority n1/tls/ca.crt --clients-authority n1/clients.crt
 }
 
@@ -200,6 +200,30 @@ with_certificate() {
 	run -0 check_host
 	assert_line --partial 'has no effect on the host of that name'
 	assert_line --partial "the revocation list 'n1/clients.crl' has no effect"
+}
+
+# with_long_list COUNT: the entries have short serial numbers and a reason, which need the most memory for their size.
+with_long_list() {
+	seq "$1" | awk '{ printf "R\t300101000000Z\t260101000000Z,keyCompromise\t%06X\tunknown\t/CN=x\n", $1 + 65536 }' >pki/clients-ca.index
+	list_of clients-ca | cat pki/clients-ca.crt - >n1/clients.crt
+}
+
+@test "a long revocation list loads within 11 times its size in memory" {
+	local without_list
+	[ -z "${SAN-}" ] || skip 'the sanitizers need more memory'
+	[ -x /usr/bin/time ] || skip 'needs GNU time'
+	make_company n1
+	peak_kib() { check_files /usr/bin/time -f %M 2>&1; }
+	without_list=$(peak_kib)
+	with_long_list "$(scaled 1000000 30000)"
+	checked 0
+	assert [ $(($(peak_kib) - without_list)) -le $((11 * $(stat -c %s n1/clients.crt) / 1024)) ]
+}
+
+@test "a file of more than 64 MiB is refused before it is parsed" {
+	make_company n1
+	truncate -s $((64 * 1024 * 1024 + 1)) n1/clients.crt
+	checked 2 "'n1/clients.crt': .* 64 MiB"
 }
 
 # with_der_list FILE

@@ -201,11 +201,11 @@ runs_requests() {
 	on_host n1 put k v
 	faultline-certs revoke bob
 	{ cat cluster/clients.pem && yes '# a large file' | head -c 5M; } >n1/certs/clients.pem
-	use 244
-	run -2 reload n1
-	assert_output --partial "no room to load 'n1/certs/clients.pem'"
-	as_client bob get k
 	use 220
+	run -2 reload n1
+	assert_output --partial "no room to load 'n1/certs/clients.pem': it needs 55 MiB"
+	as_client bob get k
+	use 195
 	reload n1
 	patience=1 run ! as_client bob get k
 }

@@ -9,7 +9,11 @@
 #include <sys/stat.h>
 
 enum { FILE_BYTES_MAX = 64 << 20, READ_BYTES = 4096 };
-enum { LARGE_FILE_BYTES = 256 << 10, COPIES_TO_READ = 2, COPIES_TO_PARSE = 3 };
+enum {
+	LARGE_FILE_BYTES = 256 << 10,
+	COPIES_TO_READ = 2,
+	COPIES_TO_PARSE = 10,           /* for OpenSSL's objects of a revocation list with short serial numbers and reasons */
+};
 
 unsigned tls_files_watched(const struct net_tls *o)
 {

@@ -184,7 +184,7 @@ static void complete_revocations(struct tls_credentials *c, enum tls_authority a
 
 /* --- The credentials --- */
 
-/* OpenSSL makes several copies of a revocation list while it decodes the text, so a renewal and a reload take turns. */
+/* OpenSSL needs many times the size of a revocation list to parse it, so a renewal and a reload take turns. */
 static bool parse_in_turn(struct tls_credentials *c, struct buf *why)
 {
 	static pthread_mutex_t parsing = PTHREAD_MUTEX_INITIALIZER;

@@ -46,12 +46,13 @@ static bool has_issuer(const struct authority *a, struct list_issuer issuer)
 	return false;
 }
 
-static X509 *find_signer(const struct authority *a, const struct crl *list)
+static X509 *find_signer(const struct authority *a, X509_CRL *list)
 {
 	for (int i = 0; i < sk_X509_num(a->all); i++) {
 		X509 *candidate = sk_X509_value(a->all, i);
 
-		if (!X509_NAME_cmp(X509_get_subject_name(candidate), X509_CRL_get_issuer(list->header)) && crl_is_signed_by(list, candidate))
+		if (!X509_NAME_cmp(X509_get_subject_name(candidate), X509_CRL_get_issuer(list)) &&
+		    X509_CRL_verify(list, X509_get0_pubkey(candidate)) == 1)
 			return candidate;
 	}
 	return nullptr;
@@ -83,16 +84,18 @@ static bool is_for_issuer(const X509_REVOKED *entry, const X509_NAME *issuer, bo
 }
 
 /* Returns false if it has skipped entries for other issuers. */
-static bool add_serials(struct revocations *revocations, struct crl *list, uint64_t issuer_tag)
+static bool add_serials(struct revocations *revocations, X509_CRL *list, uint64_t issuer_tag)
 {
+	const STACK_OF(X509_REVOKED) *entries = X509_CRL_get_REVOKED(list);
 	bool is_own = true, all_are_own = true;
 
-	for (X509_REVOKED *entry; (entry = crl_next_entry(list));) {
-		is_own = is_for_issuer(entry, X509_CRL_get_issuer(list->header), is_own);
+	for (int i = 0; i < sk_X509_REVOKED_num(entries); i++) {
+		const X509_REVOKED *entry = sk_X509_REVOKED_value(entries, i);
+
+		is_own = is_for_issuer(entry, X509_CRL_get_issuer(list), is_own);
 		all_are_own &= is_own;
 		if (is_own && !is_removal(entry))
 			revocations_add_serial(revocations, serial_tag(issuer_tag, X509_REVOKED_get0_serialNumber(entry)));
-		X509_REVOKED_free(entry);
 	}
 	return all_are_own;
 }
@@ -105,11 +108,11 @@ static struct flaw *warn_of_list(const struct reader *r, const X509_NAME *issuer
 	return flaws_add(r->flaws, FLAW_WARNING, "the revocation list of '%s' in '%s' %s", name, r->authority->path, what);
 }
 
-static void read_list(struct crl *list, void *reader)
+static void read_list(X509_CRL *list, void *reader)
 {
 	struct reader *r = reader;
-	const X509_NAME *issuer = X509_CRL_get_issuer(list->header);
-	const ASN1_TIME *end = X509_CRL_get0_nextUpdate(list->header);
+	const X509_NAME *issuer = X509_CRL_get_issuer(list);
+	const ASN1_TIME *end = X509_CRL_get0_nextUpdate(list);
 	X509 *signer = find_signer(r->authority, list);
 	const struct list_issuer known = { issuer_name_tag(issuer), signer };
 

@@ -113,26 +113,17 @@ STACK_OF(X509) *pem_parse_certificates(const struct tls_file *file, struct flaws
 	return all;
 }
 
-bool pem_parse_lists(const struct tls_file *file, void (*use)(struct crl *, void *context), void *context, struct buf *why)
+bool pem_parse_lists(const struct tls_file *file, void (*use)(X509_CRL *, void *context), void *context, struct buf *why)
 {
 	BIO *in = open_text(file);
-	bool is_valid = true;
-	unsigned char *der;
-	long len;
 
-	while (is_valid && PEM_bytes_read_bio(&der, &len, nullptr, PEM_STRING_X509_CRL, in, refuse_passphrase, &(bool){ false })) {
-		struct crl list;
-
-		is_valid = crl_parse(&list, der, len);
-		if (is_valid) {
-			use(&list, context);
-			ERR_clear_error();
-			is_valid = crl_skip_entries(&list);
-		}
-		crl_release(&list);
+	for (X509_CRL *list; (list = PEM_read_bio_X509_CRL(in, nullptr, refuse_passphrase, &(bool){ false }));) {
+		use(list, context);
+		X509_CRL_free(list);
+		ERR_clear_error();
 	}
 	BIO_free(in);
-	if (is_valid && is_at_end())
+	if (is_at_end())
 		return true;
 	explain_failure(file, "revocation list", why);
 	return false;

@@ -4,7 +4,6 @@
 
 #include "cmd/netfault/realtime/tls/files.h"
 #include "cmd/netfault/realtime/tls/flaws.h"
-#include "cmd/netfault/realtime/tls/openssl/crl.h"
 
 #include <openssl/x509.h>
 
@@ -15,8 +14,8 @@ const char *tls_pop_reason(void);
 
 /* There must be at least one.  Warns of a block that OpenSSL skips. */
 STACK_OF(X509) *pem_parse_certificates(const struct tls_file *, struct flaws *, struct buf *why);
-/* Calls the function for each list.  A list may turn out to be damaged only afterwards. */
-bool pem_parse_lists(const struct tls_file *, void (*use)(struct crl *, void *context), void *context, struct buf *why);
+/* Calls the function for each list, which is freed before the next one is parsed. */
+bool pem_parse_lists(const struct tls_file *, void (*use)(X509_CRL *, void *context), void *context, struct buf *why);
 /* The key must be that of the certificate. */
 EVP_PKEY *pem_parse_key(const struct tls_file *, const X509 *certificate, struct buf *why);
 
