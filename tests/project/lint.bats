@@ -55,11 +55,11 @@ commit() {
 	assert_line 'two words:2: error: bad'
 	refute_line --partial old.c
 	refute_line --partial notes.txt
-	assert_equal "${lines[-1]}" '2 passed, 2 failed'
+	assert_equal "${lines[-1]}" 'files: 2 passed, 2 failed'
 	run tests/tools/lint lib/old.c
 	assert_failure 1
 	assert_line 'lib/old.c:1: error: bad'
-	assert_equal "${lines[-1]}" '0 passed, 1 failed'
+	assert_equal "${lines[-1]}" 'files: 0 passed, 1 failed'
 }
 
 @test "a header is checked where it is included; one that nobody includes is a finding" {
@@ -73,7 +73,7 @@ commit() {
 	run tests/tools/lint
 	assert_success
 	refute_line --partial old.c
-	assert_equal "${lines[-1]}" '2 passed, 0 failed'
+	assert_equal "${lines[-1]}" 'files: 2 passed, 0 failed'
 }
 
 @test "a file that was moved and edited is no new one; what was split off from it is" {
@@ -86,7 +86,7 @@ commit() {
 	assert_failure 1
 	refute_line --partial moved.c
 	assert_line 'not ok - lib/part/split.c'
-	assert_equal "${lines[-1]}" '0 passed, 1 failed'
+	assert_equal "${lines[-1]}" 'files: 0 passed, 1 failed'
 }
 
 @test "a file keeps its age when one commit rewrites it and another moves it" {
@@ -100,7 +100,7 @@ commit() {
 	commit
 	run -1 tests/tools/lint
 	assert_line 'not ok - lib/part/new.c'
-	assert_equal "${lines[-1]}" '0 passed, 1 failed'
+	assert_equal "${lines[-1]}" 'files: 0 passed, 1 failed'
 }
 
 @test "a file whose rename git cannot detect is old if the linter lists it" {
@@ -110,7 +110,7 @@ commit() {
 	git mv lib/node/raft lib/raft
 	run -1 tests/tools/lint
 	assert_line 'not ok - lib/raft/other.c'
-	assert_equal "${lines[-1]}" '0 passed, 1 failed'
+	assert_equal "${lines[-1]}" 'files: 0 passed, 1 failed'
 }
 
 @test "a pass is cached until the file, a header or the configuration changes; a failure is not cached" {
@@ -159,7 +159,7 @@ commit() {
 	echo bad >lib/b.c
 	run -1 tests/tools/lint lib/{a,b,c}.c
 	assert_line 'lib/b.c:1: error: bad'
-	assert_equal "${lines[-1]}" '2 passed, 1 failed'
+	assert_equal "${lines[-1]}" 'files: 2 passed, 1 failed'
 	rm .git/runs
 	run -1 tests/tools/lint lib/{a,b,c}.c
 	assert_equal "$(wc -l <.git/runs)" 1
@@ -167,12 +167,12 @@ commit() {
 
 @test "a file that does not exist and a linter that crashes are failures" {
 	run -1 tests/tools/lint lib/missing.c missing
-	assert_equal "${lines[-1]}" '0 passed, 2 failed'
+	assert_equal "${lines[-1]}" 'files: 0 passed, 2 failed'
 	echo fine | tee lib/{a,b}.c
 	sed -i '1a kill -SEGV $$' bin/clang-tidy-22
 	run -1 tests/tools/lint lib/{a,b}.c
 	assert_line 'lib/a.c:1:1: clang-tidy-22 failed'
-	assert_equal "${lines[-1]}" '0 passed, 2 failed'
+	assert_equal "${lines[-1]}" 'files: 0 passed, 2 failed'
 }
 
 @test "ESLint checks all JavaScript in one run with the project's rules, and installed packages are not linted" {
@@ -183,12 +183,12 @@ commit() {
 	echo bad >tests/node_modules/index.js
 	echo fine | tee lib/a.js tests/{b.cjs,c.mjs}
 	run -0 tests/tools/lint
-	assert_equal "${lines[-1]}" '3 passed, 0 failed'
+	assert_equal "${lines[-1]}" 'files: 3 passed, 0 failed'
 	assert_equal "$(cat .git/runs)" '--config tests/eslint.config.mjs --max-warnings 0 lib/a.js tests/b.cjs tests/c.mjs'
 	echo bad >tests/b.cjs
 	run -1 tests/tools/lint
 	assert_line 'not ok - tests/b.cjs'
-	assert_equal "${lines[-1]}" '2 passed, 1 failed'
+	assert_equal "${lines[-1]}" 'files: 2 passed, 1 failed'
 }
 
 @test "a negation without effect is refused in old and new bats files" {
@@ -196,7 +196,7 @@ commit() {
 	run -1 tests/tools/lint
 	assert_line --regexp '^tests/old.bats:1:1: '
 	assert_line --regexp '^tests/new.bats:1:1: '
-	assert_equal "${lines[-1]}" '0 passed, 2 failed'
+	assert_equal "${lines[-1]}" 'files: 0 passed, 2 failed'
 }
 
 @test "a bare sleep is refused in new bats and bash files under tests, and nowhere else" {
@@ -205,13 +205,13 @@ commit() {
 	run -1 tests/tools/lint
 	assert_line --regexp '^tests/new.bats:1:1: bare '
 	assert_line --regexp '^tests/new.bash:1:1: bare '
-	assert_equal "${lines[-1]}" '2 passed, 2 failed'
+	assert_equal "${lines[-1]}" 'files: 2 passed, 2 failed'
 }
 
 @test "no new files at all are a failure, and so is a history that does not reach back" {
 	run tests/tools/lint
 	assert_failure
-	assert_equal "${lines[-1]}" '0 passed, 0 failed'
+	assert_equal "${lines[-1]}" 'files: 0 passed, 0 failed'
 	sed -i 's/^since=.*/since=1234567/' tests/tools/lint
 	run tests/tools/lint
 	assert_failure
