@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A file may have the longest name that Linux allows, although its temporary file has a suffix.
-# bats file_tags=tool:hashring,tool:kv,tool:netfault,tool:raft-node,tier:quick
+# bats file_tags=tool:hashring,tool:kv,tool:netfault,tool:raft-node,tier:quick,sanitized-only
 # inputs: hashring kv netfault raft-node spacetime
 # shellcheck disable=SC2154 # `run` sets the variables
 

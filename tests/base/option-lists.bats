@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Options that take a comma-separated list: blanks around the items, and a list that replaces an earlier one.
 # shellcheck disable=SC2154 # run sets stderr
-# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:netfault,tool:kvload,tool:kv,tool:lincheck,tool:spacetime,tier:quick
+# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:netfault,tool:kvload,tool:kv,tool:lincheck,tool:spacetime,tier:quick,sanitized-only
 # inputs: hashring kv kvload lincheck netfault paxos-node raft-node spacetime
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # What users write stays text in the output of hashring, lincheck and netfault; of kv: kv-text.bats.
-# bats file_tags=tool:hashring,tool:lincheck,tool:netfault,tier:quick
+# bats file_tags=tool:hashring,tool:lincheck,tool:netfault,tier:quick,sanitized-only
 # inputs: hashring kvload lincheck netfault paxos-node raft-node spacetime tests/tools/terminal
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The directory in which the examples keep their data when DIR is not set.
-# bats file_tags=tool:faultline,tier:quick
+# bats file_tags=tool:faultline,tier:quick,sanitized-only
 # inputs: build/share/faultline/examples
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # hashring --header and --blanks: tables with named columns, and fields as in awk.
 # shellcheck disable=SC2154,SC2016 # `run` sets stderr; $1 is awk's
-# bats file_tags=tool:hashring,tier:quick
+# bats file_tags=tool:hashring,tier:quick,sanitized-only
 # inputs: hashring
 
 load ../lib/setup

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring: the lists of servers for carbon and mcrouter, whose configurations it does not read.
-# bats file_tags=tool:hashring,tier:quick
+# bats file_tags=tool:hashring,tier:quick,sanitized-only
 # inputs: hashring
 
 load ../lib/setup

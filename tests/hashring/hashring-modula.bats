@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring: the default layouts of memcached and Kafka clients.  tests/hashring/compare checks them against the live programs.
-# bats file_tags=tool:hashring,tier:quick
+# bats file_tags=tool:hashring,tier:quick,sanitized-only
 # inputs: hashring
 # shellcheck disable=SC2154  # bats sets stderr
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring's YAML parser: the syntax of twemproxy's file, and the limits of both YAML readers.
-# bats file_tags=tool:hashring,tier:quick
+# bats file_tags=tool:hashring,tier:quick,sanitized-only
 # inputs: hashring
 
 # shellcheck disable=SC2154 # bats sets stderr

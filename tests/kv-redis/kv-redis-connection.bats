@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis: the commands without keys, and the syntax of requests.
-# bats file_tags=tool:kv-redis,tier:quick
+# bats file_tags=tool:kv-redis,tier:quick,sanitized-only
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis: keys that expire.  Times are 5,999,999 seconds or the like, and only their first digits are compared.
-# bats file_tags=tool:kv-redis,tier:quick
+# bats file_tags=tool:kv-redis,tier:quick,sanitized-only
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv and kv-redis receive while they send, because netfault does not read a client whose output is unread.
-# bats file_tags=tool:kv,tool:kv-redis,tier:quick
+# bats file_tags=tool:kv,tool:kv-redis,tier:quick,sanitized-only
 # inputs: kv kv-redis netfault raft-node
 # shellcheck disable=SC2154  # setup.bash sets patience
 

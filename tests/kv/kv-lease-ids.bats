@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv with the ids of leases, forgotten sessions and the starts of watches: against one node, and against kv-fake.
-# bats file_tags=tool:kv,tier:quick
+# bats file_tags=tool:kv,tier:quick,sanitized-only
 # inputs: kv netfault raft-node tests/kv/kv-fake tests/node/node.bash
 
 # shellcheck disable=SC2016,SC2154       # commands expand their own variables; node.bash and run set ours

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv finds the cause of an error in its `reason`, however the text is worded.  kv-fake is the server.
-# bats file_tags=tool:kv,tier:quick
+# bats file_tags=tool:kv,tier:quick,sanitized-only
 # inputs: kv tests/kv/kv-fake
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # kvload and simtime refuse options that cannot work together.
 # shellcheck disable=SC2154  # bats sets $stderr
-# bats file_tags=tool:kvload,tool:simtime,tier:quick
+# bats file_tags=tool:kvload,tool:simtime,tier:quick,sanitized-only
 # inputs: kvload simtime tests/fixtures/nodes/echo.c tests/netfault/netfault.bash
 
 load ../netfault/netfault

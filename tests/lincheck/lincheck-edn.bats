@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck: the equality of EDN values, and the forms that Clojure's printer writes.
-# bats file_tags=tool:lincheck,tier:quick
+# bats file_tags=tool:lincheck,tier:quick,sanitized-only
 # inputs: lincheck
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck: histories of other programs as they are, what it says that it takes them for, and what decides where nothing in them does.
-# bats file_tags=tool:lincheck,tier:quick
+# bats file_tags=tool:lincheck,tier:quick,sanitized-only
 # inputs: lincheck
 
 bats_require_minimum_version 1.5.0

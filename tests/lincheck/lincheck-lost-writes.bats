@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # lincheck counts lost writes, and the labels of its diagram name the elements that a long read lacks or must not have.
 # shellcheck disable=SC2154 # bats sets stderr
-# bats file_tags=tool:lincheck,tier:quick
+# bats file_tags=tool:lincheck,tier:quick,sanitized-only
 # inputs: lincheck
 
 bats_require_minimum_version 1.5.0

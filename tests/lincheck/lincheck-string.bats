@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck --model string: put, get and append, in the format of Porcupine's key-value tests.
-# bats file_tags=tool:lincheck,tier:quick
+# bats file_tags=tool:lincheck,tier:quick,sanitized-only
 # inputs: lincheck
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck reports skipped client lines, and times that contradict the order of the lines.
-# bats file_tags=tool:lincheck,tier:quick
+# bats file_tags=tool:lincheck,tier:quick,sanitized-only
 # inputs: lincheck
 # shellcheck disable=SC2154 # `run` sets stderr
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The advice for histories of Jepsen's and Maelstrom's workloads.
-# bats file_tags=tool:lincheck,tier:quick
+# bats file_tags=tool:lincheck,tier:quick,sanitized-only
 # inputs: lincheck
 
 load ../lib/setup

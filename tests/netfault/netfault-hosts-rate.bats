@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts --rate counts the bytes that a packet would have on an Ethernet link.
 # shellcheck disable=SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:quick
+# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-only
 # inputs: netfault simtime tests/fixtures/nodes/echo.c
 
 load netfault

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault: connections that use the same client name.  tests/netfault/unit/router.c has the cases within one router.
 # shellcheck disable=SC2154     # netfault.bash sets patience, pid and heard
-# bats file_tags=tool:netfault,tier:quick
+# bats file_tags=tool:netfault,tier:quick,sanitized-only
 # inputs: netfault tests/fixtures/nodes/echo.c
 
 load netfault.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault's options for TLS, relays and background commands, without faultline-host.
-# bats file_tags=tool:netfault,tier:quick
+# bats file_tags=tool:netfault,tier:quick,sanitized-only
 # inputs: faultline-certs kv netfault raft-node
 # shellcheck disable=SC2016  # netfault's shell expands the commands
 

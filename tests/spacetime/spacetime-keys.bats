@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # spacetime --key, and the labels of long keys.
-# bats file_tags=tool:spacetime,tier:rest
+# bats file_tags=tool:spacetime,tier:rest,sanitized-only
 # inputs: netfault paxos-node raft-node spacetime
 
 load ../lib/setup
