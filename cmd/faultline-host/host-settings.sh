@@ -175,8 +175,13 @@ $setting_lines
 }
 
 # Prints the words of the node's options, one per line.  `--name value` means `--name=value`, so that the values can
-# form a column.
-option_words() { lines_of option | cut -d ' ' -f 4- | LC_ALL=C sed -E 's/^(--[^=[:blank:]]+)[[:blank:]]+/\1=/'; }
+# form a column.  Stored settings may have three abbreviations that the nodes find ambiguous.
+option_words() {
+	lines_of option | cut -d ' ' -f 4- | LC_ALL=C sed -E '
+		s/^(--[^=[:blank:]]+)[[:blank:]]+/\1=/
+		s/^--re?(=|$)/--request-timeout\1/
+		s/^--me(=|$)/--metrics\1/'
+}
 
 # Quotes each line of the input as one word for sh, after a space.
 quote_lines() { LC_ALL=C sed "s/'/'\\\\''/g; s/.*/ '&'/" | tr -d '\n'; }

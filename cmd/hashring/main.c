@@ -96,11 +96,6 @@ static const struct opt_guess guesses[] = {
 	{ 0 },
 };
 
-static const struct opt_abbreviation abbreviations[] = {
-	{ "c", "capacity" }, { "k", "key-file" }, { "ke", "key-file" }, { "key", "key-file" }, { "key-", "key-file" },
-	{ "b", "bound" }, { "he", "help" }, { 0 },
-};
-
 static const struct opt_tool tool = {
 	.name = "hashring",
 	.usage = "hashring (-n LIST | -f FILE | --state FILE) [options] [KEY ...]\n"
@@ -113,7 +108,6 @@ static const struct opt_tool tool = {
 	.ending = "Exit status: 0 done, 1 unnecessary moves or no layout identified, 2 usage, 3 bad input, 4 system.  "
 		  "See hashring(1), and hashring-layouts(7) for the layout of your client.",
 	.guesses = guesses,
-	.abbreviations = abbreviations,
 	.brief = {
 		.summary = "Map keys to nodes by consistent hashing.  Prints KEY<TAB>NODE for each KEY, or\n"
 			   "for each line of standard input.",

@@ -324,24 +324,6 @@ static const struct verb *find_verb(const struct setup *s, const char *name)
 	return verb;
 }
 
-/* --in means --index and --c means --create, although other options start with these letters too. */
-static void expand_abbreviations(int argc, char **argv)
-{
-	static char index[] = "--index", create[] = "--create";
-	struct opt_words words = { .tool = &tool, .operand = must_calloc((size_t)argc + 1, sizeof(*words.operand)) };
-
-	for (int i = 1; i < argc; i++) {
-		bool is_option = !words.wants && !words.ended;
-
-		if (is_option && !strcmp(argv[i], "--in"))
-			argv[i] = index;
-		if (is_option && !strcmp(argv[i], "--c"))
-			argv[i] = create;
-		opt_word(&words, argv[i]);
-	}
-	free(words.operand);
-}
-
 /* The range and the default depend on the command. */
 static uint64_t parse_ttl(const struct opt_state *ttl, const struct verb *verb)
 {
@@ -357,8 +339,6 @@ static const struct verb *parse(struct setup *s, int argc, char **argv)
 	struct command *command = &s->command;
 	int id;
 
-	if (argc > 1 && strcmp(argv[1], "--complete") != 0)
-		expand_abbreviations(argc, argv);
 	opt_init(&o, &tool, argc, argv);
 	while ((id = opt_next(&o)) != -1)
 		take_option(s, &o, id);

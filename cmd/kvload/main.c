@@ -88,8 +88,6 @@ static const struct opt_guess guesses[] = {
 	{ 0 },
 };
 
-static const struct opt_abbreviation abbreviations[] = { { "st", "stay" }, { 0 } };
-
 static const struct opt_tool tool = {
 	.name = "kvload",
 	.usage = "kvload -s ADDR [options]\nkvload --exec ADAPTER [options]\n"
@@ -102,7 +100,6 @@ static const struct opt_tool tool = {
 		  "2 usage error, 3 invalid plot data or adapter output, 4 no connection, no reply or a failed write.  "
 		  "See kvload(1).",
 	.guesses = guesses,
-	.abbreviations = abbreviations,
 	.brief = {
 		.summary = "Simulate concurrent clients of a key-value store.  Measure throughput and\n"
 			   "latency, or record a history for lincheck.",

@@ -166,10 +166,6 @@ static const struct opt_guess guesses[] = {
 	{ 0 },
 };
 
-static const struct opt_abbreviation abbreviations[] = {
-	{ "b", "background" }, { "dr", "drain" }, { "dra", "drain" }, { "m", "members" }, { "se", "seed" }, { "st", "stop" }, { 0 },
-};
-
 static const struct opt_tool tool = {
 	.name = "netfault",
 	.usage = "netfault [options] -n COUNT -- COMMAND [ARGUMENT ...]\n"
@@ -189,7 +185,6 @@ static const struct opt_tool tool = {
 		  "failed, or two runs differ; 2 usage error or invalid plan; 3 invalid trace; 4 system error.  "
 		  "See netfault(1), netfault-search(7) and faultline-routing(7).",
 	.guesses = guesses,
-	.abbreviations = abbreviations,
 	.brief = {
 		.summary = "Start nodes, route their messages and inject faults.  {id} is a node's name.\n"
 			   "To crash a node, see 'kv help net'.  To add nodes, see 'kv help join'.",

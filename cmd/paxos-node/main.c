@@ -30,8 +30,6 @@ static const struct opt options[] = {
 	{ FOUNDING, "founding", NULL, "create the directory of an initial member that has never run, and exit", OPT_TEXT, NULL, NULL },
 };
 
-static const struct opt_abbreviation abbreviations[] = { { "re", "request-timeout" }, { "me", "metrics" }, { 0 } };
-
 static const struct opt_tool tool = {
 	.name = "paxos-node",
 	.usage = "paxos-node [--id NAME (--nodes LIST | --join)] [options]\n"
@@ -43,7 +41,6 @@ static const struct opt_tool tool = {
 	.ending = "Exit status: 0 end of input, 2 invalid usage or configuration, 3 damaged, deleted or diverged data, "
 		  "4 disk, system or state machine failure.  See paxos-node(1), faultline-cluster(7) and faultline-recovery(7).",
 	.guesses = node_guesses,
-	.abbreviations = abbreviations,
 	.brief = NODE_BRIEF("paxos-node", "Paxos"),
 };
 

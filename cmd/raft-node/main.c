@@ -14,10 +14,6 @@ static const struct opt options[] = {
 	NODE_OPTIONS("raft"),
 };
 
-static const struct opt_abbreviation abbreviations[] = {
-	{ "r", "request-timeout" }, { "re", "request-timeout" }, { "me", "metrics" }, { 0 },
-};
-
 static const struct opt_tool tool = {
 	.name = "raft-node",
 	.usage = "raft-node [--id NAME (--nodes LIST | --join)] [options]\n"
@@ -29,7 +25,6 @@ static const struct opt_tool tool = {
 	.ending = "Exit status: 0 end of input, 2 invalid usage or configuration, 3 damaged, deleted or diverged data, "
 		  "4 disk, system or state machine failure.  See raft-node(1), faultline-cluster(7) and faultline-recovery(7).",
 	.guesses = node_guesses,
-	.abbreviations = abbreviations,
 	.brief = NODE_BRIEF("raft-node", "Raft"),
 };
 

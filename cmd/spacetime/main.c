@@ -48,8 +48,6 @@ static const struct opt options[] = {
 	  OPT_TEXT, NULL, NULL },
 };
 
-static const struct opt_abbreviation abbreviations[] = { { "a", "across" }, { "p", "pixels" }, { 0 } };
-
 static const struct opt_tool tool = {
 	.name = "spacetime",
 	.usage = "spacetime [options] [TRACE] > DIAGRAM.svg\nspacetime --play [options] [TRACE] > PLAYER.html\n"
@@ -58,7 +56,6 @@ static const struct opt_tool tool = {
 		   "and one arrow per message.  Or play the run in a browser, with the logs of Raft and Paxos.  "
 		   "Without TRACE, read standard input.",
 	.options = options,
-	.abbreviations = abbreviations,
 	.count = sizeof options / sizeof *options,
 	.ending = "Exit status: 0 success, 2 usage error, 3 invalid trace, 4 system error.  See spacetime(1).",
 	.brief = {

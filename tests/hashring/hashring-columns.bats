@@ -151,8 +151,3 @@ write_table() {
 		run -2 hashring -n a "${options[@]}" </dev/null
 	done
 }
-
-@test "--he and --b still mean --help and --bound" {
-	assert_equal "$(hashring --he)" "$(hashring --help)"
-	assert_equal "$(hashring -n a,b --b 1 {1..9})" "$(hashring -n a,b --bound 1 {1..9})"
-}

@@ -64,11 +64,10 @@ keys_of() {
 	assert_regex "$stderr" 'stdin:1: longer than .*, or a quote is not closed'
 }
 
-@test "--csv needs --field and a usable delimiter, and --c still means --capacity" {
+@test "--csv needs --field and a usable delimiter" {
 	run -2 hashring -n a --csv x
 	run -2 hashring -n a --csv -k 1 -d '"' x
 	run -2 hashring -n a --csv --json-key k x
-	run -0 hashring -n a -a anchor --numbered --c 5 x
 }
 
 @test "without --csv, the first quoted field that can change a key gets one warning" {

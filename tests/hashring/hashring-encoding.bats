@@ -91,10 +91,3 @@ hash_of() {
 	run -2 hashring -n a --key-encoding hex -a redis --slots
 	run -2 hashring -n a --key-encoding hex --requests </dev/null
 }
-
-@test "the abbreviations of --key-file keep their meaning" {
-	seq 20 >secret
-	for option in --k --ke --key --key-; do
-		assert_equal "$(hash_of $option secret --explain k)" "$(hash_of --key-file secret --explain k)"
-	done
-}

@@ -39,6 +39,15 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	assert_equal "$(ls)" host
 }
 
+@test "the options --r, --re and --me of stored settings mean --request-timeout and --metrics" {
+	checked 2 "--request-timeout 'x'" 'option --r=x'
+	checked 2 "--request-timeout 'x'" 'node paxos-node' 'option --re' 'option x'
+	settings "option --me $PWD/m" 'option --re=3s'
+	faultline-host -f host run 2>n1.log 3>&- &
+	started+=($!)
+	eventually grep -q '^faultline_' m
+}
+
 # bats test_tags=long
 @test "check refuses options that conflict with the settings or with each other" {
 	for node in 'node raft-node' 'node paxos-node'; do

@@ -128,10 +128,8 @@ refuses() {
 	((passed > 0))
 }
 
-@test "--check excludes --stale, --json needs it, and --c still means --create" {
+@test "--check excludes --stale, and --json needs it" {
 	run -2 kv backup --check --stale file
 	run -2 kv -s unix:absent backup --json file
 	run -2 kv get --check key
-	run -2 kv get --c key
-	assert_line 'kv: --create does not apply to get'
 }

@@ -120,14 +120,8 @@ gate() {
 	assert_equal "$(grep -r . hosts)" hosts/b:10.0.0.2
 }
 
-@test "--initial excludes --from, and --in still means --index" {
-	cluster_start 1 "${NODE:-raft-node}"
-	run -2 kv watch --initial --from 1
+@test "--initial excludes --from" {
+	run -2 kv -s unix:absent watch --initial --from 1
 	assert_line --index 0 'kv: watch takes --initial or --from, not both'
-	run -2 kv list --initial
-	client put -- k --in
-	run -0 client get --in k
-	assert_output --regexp $'^[0-9]+\t--in$'
-	run -0 client lock door --ttl 1h echo --in
-	assert_output --in
+	run -2 kv -s unix:absent list --initial
 }

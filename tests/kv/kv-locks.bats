@@ -141,13 +141,13 @@ have_begun() {
 	assert [ ! -e ran ]
 }
 
-@test "--conflict-exit-code changes no other status, and --c still means --create" {
+@test "--conflict-exit-code changes no other status" {
 	local lock=(kv lock --wait 0s --conflict-exit-code 75)
 	run -1 "${lock[@]}" other -- false
 	# shellcheck disable=SC2016  # for the command
 	run -4 "${lock[@]}" other -- sh -c 'kv release "$FAULTLINE_LEASE"'
 	run -4 "${lock[@]}" -s unix:absent -t 100ms other -- true
-	kv cas --c other.key 0 1
+	kv cas --create other.key 0 1
 	run -1 "${lock[@]}" other.key -- true
 	for code in 256 -1 x ''; do
 		run -2 kv lock --conflict-exit-code "$code" other -- true

@@ -226,8 +226,3 @@ replicas() {
 	assert_probes_come_last
 	lincheck --model stream history
 }
-
-@test "--st still means --stay" {
-	run -2 kvload --st
-	assert_output --partial "--stay needs --exec"
-}

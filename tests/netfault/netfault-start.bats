@@ -57,11 +57,9 @@ hosts() {
 	assert_line --index 0 "netfault: --start needs --virtual"
 }
 
-@test "the default date is fixed, and --st still means --stop" {
+@test "the default date is fixed" {
 	run -0 hosts --seed 1
 	assert_output "c1: 2023-11-14T22:13:20Z"
-	run -2 hosts --st
-	assert_line --index 0 "netfault: --stop needs --until"
 }
 
 @test "now is printed and traced as a date, which a replay and its trace take over" {
@@ -97,14 +95,4 @@ hosts() {
 	grep -q "add --start now" found/index.html
 	run -1 hosts --seed 1 --start 2020-01-01 "${failing[@]}"
 	refute_output --partial "add --start"
-}
-
-@test "released abbreviations keep their meaning beside newer options" {
-	local pair
-	for pair in dr:drain dra:drain se:seed; do
-		run -2 netfault "--${pair%:*}=x"
-		assert_line --index 0 --partial "netfault: --${pair#*:} 'x'"
-	done
-	run -2 netfault --m=x </dev/null
-	assert_line --index 0 --partial "netfault: --members "
 }

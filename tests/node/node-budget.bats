@@ -397,11 +397,9 @@ budget() {
 	END
 }
 
-@test "a wrong budget or share is a usage error, and --me still abbreviates --metrics" {
+@test "a wrong budget or share is a usage error" {
 	run -2 "$NODE" --memory 1M
 	assert_output --partial "--memory '1M'"
 	FAULTLINE_MEMORY_SHARE=0.5 run -2 "$NODE" --volatile
 	assert_output --partial "FAULTLINE_MEMORY_SHARE '0.5': must be a whole percentage from 1 to 100"
-	"$NODE" --id n1 --nodes n1 --volatile --me metrics </dev/null
-	grep -q '^faultline_memory_used_bytes' metrics
 }

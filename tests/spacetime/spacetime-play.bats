@@ -226,14 +226,12 @@ append='{"type":"append_entries","term":1,"prev_log_index":0,"entries":[{"term":
 	done
 }
 
-@test "the options of other outputs are refused, and --a and --p keep their meaning" {
+@test "the options of other outputs are refused" {
 	header a >trace
 	for option in --text --animate --across --linear --pixels=900 --max-events=5 --spotlight=a@1s; do
 		run -2 spacetime --play $option trace
 		assert_output --partial "${option%=*} cannot be used with --play"
 	done
-	cmp <(spacetime --a trace) <(spacetime --across trace)
-	cmp <(spacetime --p 900 trace) <(spacetime --pixels 900 trace)
 }
 
 @test "a diagram's arrows have their term or ballot, and a pre-vote differs from a vote" {

@@ -483,13 +483,6 @@ texts() {
 	assert_equal "$(grep -o "id='[^']*" a.svg | sed "s/id='//" | sort)" "$(grep -o '(#spacetime-[^)]*' a.svg | cut -c3- | sort)"
 }
 
-@test "the shortest abbreviations of the options of version 0.3.0 work" {
-	spacetime --m 5 --a --l --f 1ms --ti x --to 1s --ty '*' --nod 'n*' --no- "$trace" >a.svg 2>/dev/null
-	valid a.svg
-	run -0 spacetime --h
-	run -0 spacetime --te --c 80 "$trace"
-}
-
 @test "a heal with an id ends a pause or a skew, and a heal without an id does not" {
 	cat >trace <<'.'
 {"trace":1,"seed":1,"nodes":["n1","n2"]}

@@ -18,9 +18,6 @@ const struct opt *opt_by_name(const struct opt_tool *tool, const char *name, siz
 {
 	const struct opt *shortest = nullptr, *end = tool->options + tool->count;
 
-	for (const struct opt_abbreviation *a = tool->abbreviations; a && a->typed; a++)
-		if (strlen(a->typed) == len && starts_with(a->typed, name, len))
-			return opt_by_name(tool, a->name, strlen(a->name));
 	for (const struct opt *o = tool->options; o < end; o++)
 		if (starts_with(o->name, name, len) && (!shortest || strlen(o->name) < strlen(shortest->name)))
 			shortest = o;

@@ -52,9 +52,6 @@ struct opt_guess {
 	const char *advice;     /* one clause that names the right form */
 };
 
-/* An abbreviation that keeps its meaning, although a newer option starts with it too. */
-struct opt_abbreviation { const char *typed, *name; };
-
 /* A word that TAB is to complete. */
 struct opt_asked {
 	const char *what;       /* it stands for, in the tables: "NODE" */
@@ -84,7 +81,6 @@ struct opt_tool {
 	const struct opt_command *(*command)(size_t i); /* the i-th, NULL behind the last; or NULL: it has none */
 	void (*offer)(const struct opt_asked *);        /* calls opt_offer for each word that it could be; or NULL */
 	const struct opt_guess *guesses;                /* ends with a zeroed entry; or NULL */
-	const struct opt_abbreviation *abbreviations;   /* the same */
 	struct opt_brief brief;
 	void (*explain)(const char *command, bool is_brief);    /* prints the middle of a command's help; or NULL */
 	bool has_free_operand;  /* the lone operand `help` names a file or a program, and does not show the help */
