@@ -55,9 +55,8 @@ replace_directory() {
 
 # restore FILE
 restore() {
-	case $node_options in
-	*" '--restore"*) die 2 "$settings: remove the line 'option --restore', which conflicts with this command" ;;
-	esac
+	read_node_options
+	! has_option restore || die 2 "$settings: remove the line 'option --restore', which conflicts with this command"
 	if [ "$1" != - ]; then
 		[ -r "$1" ] && [ ! -d "$1" ] || die 2 "cannot read the backup: '$1' is missing or unreadable"
 		exec <"$1"

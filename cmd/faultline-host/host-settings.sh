@@ -253,7 +253,7 @@ check_host() {
 	warn_of_values
 	warn_of_shared_addresses
 	[ "$mode" != tls ] || check_certificates "$1"
-	check_option_syntax
+	read_node_options
 	check_memory_share
 	check_redis
 	check_http

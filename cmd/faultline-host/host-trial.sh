@@ -9,40 +9,28 @@
 
 # --- The node's options ---------------------------------------------------------------
 
-# Prints the options, one per line, with {id} replaced as by netfault.  Those that this file inspects are spelled out, as
-# --NAME=VALUE.  check_option_syntax has rejected any ambiguous abbreviation.
-spelled_options() {
-	option_words | LC_ALL=C awk -v id="$name" '
-		function spelled(word,    i) {
-			for (i = 1; i <= count; i++)
-				if (word ~ /^--./ && word !~ /^--re?$/ && index(known[i], word) == 1) return known[i]
-			return word
-		}
-		BEGIN { count = split("--data --metrics --machine --machine-timeout --notify-fd --restore --lockstep", known) }
-		{ gsub(/[{]id[}]/, id) }
-		pending { print pending "=" $0; pending = ""; next }
-		{
-			word = $0
-			sub(/=.*/, "", word)
-			full = spelled(word)
-			if (word == $0 && full ~ /^--(data|metrics|machine|machine-timeout|notify-fd|restore)$/) pending = full
-			else print full substr($0, length(word) + 1)
-		}
-		END { if (pending) print pending }'
+# Prints the reason for the node's exit, given its standard error as the input.
+node_error() { LC_ALL=C grep -v "^Try '" | tail -n 1; }
+
+# Sets $canonical_options to the options as the node parses them, one per line, with {id} replaced as by netfault.
+# Exits unless the node accepts each option on its own.
+read_node_options() {
+	canonical_options=''
+	[ -n "$option_place" ] || return 0
+	said=$(printf '%s\n' "exec $node --canonical-options$node_options </dev/null" | LC_ALL=C sed "s/{id}/$name/g" | sh 2>&1) ||
+		die 2 "${option_place%:*}: option: $(printf '%s\n' "$said" | node_error)"
+	printf '%s\n' "$said" | LC_ALL=C grep -qx -e --canonical-options ||
+		die 2 "${option_place%:*}: option: the node cannot start: --help or --version makes it exit: remove that option"
+	# Warnings precede the first option.
+	canonical_options=$(printf '%s\n' "$said" | LC_ALL=C sed '0,/^--canonical-options$/d')
 }
+
+print_options() { [ -z "$canonical_options" ] || printf '%s\n' "$canonical_options"; }
 
 # option_value NAME: prints the value that the node would use.
-option_value() { spelled_options | LC_ALL=C sed -n "s/^--$1=//p" | tail -n 1; }
+option_value() { print_options | LC_ALL=C sed -n "s/^--$1=//p" | tail -n 1; }
 
-has_option() { spelled_options | LC_ALL=C grep -Eq "^--($1=|$1\$)"; }
-
-# Exits unless the node accepts each option on its own.  A last option that lacks its value takes the first --version.
-check_option_syntax() {
-	[ -n "$option_place" ] || return 0
-	said=$(printf '%s\n' "exec $node$node_options --version --version </dev/null" | sh 2>&1) && return
-	case $said in *"'--version'"*) said="$node: $(option_words | tail -n 1) needs a value" ;; esac
-	die 2 "${option_place%:*}: option: $(printf '%s\n' "$said" | head -n 1)"
-}
+has_option() { print_options | LC_ALL=C grep -Eq "^--$1(=|\$)"; }
 
 # Warns of the options with which the node starts, but that do not suit a host.
 warn_of_special_options() {
@@ -230,7 +218,7 @@ trial_options() {
 	descriptor=$(option_value notify-fd)
 	case $descriptor in '' | [012]) ;; *) [ ! -e "/dev/fd/$descriptor" ] || skipped="$skipped|notify-fd" ;; esac
 	! has_option machine || echo "--machine=$stand_in"
-	spelled_options | LC_ALL=C sed -E "/^--($skipped)=/d"
+	print_options | LC_ALL=C sed -E "/^--($skipped)=/d"
 }
 
 # Prints why the node does not start in the directory $trial.
@@ -252,11 +240,11 @@ trial_obstacle() {
 	if [ $trial_status = 3 ] && $is_live; then
 		: # the copy of a log that is being written may look damaged
 	elif [ $trial_status != 0 ]; then
-		said=$(grep -v "^Try '" "$trial/errors" | tail -n 1)
+		said=$(node_error <"$trial/errors")
 		case $said in *"$trial/data"*) said=${said%%"$trial/data"*}$node_data${said#*"$trial/data"} ;; esac
 		printf '%s\n' "the node cannot start: ${said:-$node exits with status $trial_status}"
 	elif ! grep -q '"type":"init_ok"' "$trial/output"; then
-		echo "the node cannot start: an option such as --help, --version or --founding makes it exit: remove that option"
+		echo "the node cannot start: an option such as --founding makes it exit: remove that option"
 	fi
 }
 

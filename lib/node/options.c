@@ -1,5 +1,6 @@
 /* options: see options.h */
 #include "lib/node/options.h"
+#include "lib/base/buf.h"
 #include "lib/base/err.h"
 #include "lib/base/cli/duration.h"
 #include "lib/base/cli/overwrite.h"
@@ -195,9 +196,27 @@ static bool take_disk(struct node_options *o, int id, const struct opt_state *st
 	}
 }
 
+/* The output of --canonical-options, which may follow other options. */
+static struct {
+	bool is_wanted;
+	struct buf lines;
+} canonical;
+
+static void add_canonical(const struct opt_state *state)
+{
+	buf_puts(&canonical.lines, state->given);
+	if (state->untrimmed)
+		buf_printf(&canonical.lines, "=%s", state->untrimmed);
+	buf_putc(&canonical.lines, '\n');
+}
+
 bool node_options_take(struct node_options *o, int id, const struct opt_state *state)
 {
+	add_canonical(state);
 	switch (id) {
+	case NODE_OPT_CANONICAL:
+		canonical.is_wanted = true;
+		return true;
 	case NODE_OPT_ID:
 		o->id = state->argument;
 		check_name(state, o->id);
@@ -286,6 +305,11 @@ static void check_metrics(const struct node_options *o)
 
 void node_options_end(struct node_options *o)
 {
+	if (canonical.is_wanted) {
+		fwrite(canonical.lines.at, 1, canonical.lines.len, stdout);
+		finish(EXIT_DONE);
+	}
+	buf_release(&canonical.lines);
 	if (o->salvage.on)
 		check_salvage(o);
 	if (o->join && o->member_count)

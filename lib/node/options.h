@@ -13,7 +13,7 @@ enum node_option {
 	NODE_OPT_SNAPSHOT, NODE_OPT_ELECTION, NODE_OPT_HEARTBEAT, NODE_OPT_REQUEST, NODE_OPT_LEASE, NODE_OPT_LOCKSTEP,
 	NODE_OPT_SEED, NODE_OPT_MACHINE, NODE_OPT_MACHINE_TIMEOUT, NODE_OPT_METRICS, NODE_OPT_METRICS_EVERY,
 	NODE_OPT_NOTIFY, NODE_OPT_LINE, NODE_OPT_RESTORE, NODE_OPT_ANEW, NODE_OPT_WAIT, NODE_OPT_QUIET, NODE_OPT_NO_BATCH,
-	NODE_OPT_SALVAGE, NODE_OPT_SALVAGE_LOSS, NODE_OPT_MEMORY, NODE_OPT_PRIORITY,
+	NODE_OPT_SALVAGE, NODE_OPT_SALVAGE_LOSS, NODE_OPT_MEMORY, NODE_OPT_PRIORITY, NODE_OPT_CANONICAL,
 	NODE_OPT_OWN,                   /* a protocol's own options have numbers from here on */
 };
 
@@ -64,7 +64,9 @@ enum node_option {
 	{ NODE_OPT_LOCKSTEP, "lockstep", NULL, "use virtual time supplied by netfault", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_SEED, "seed", "N", \
 	  "seed all random choices (default: a random seed, logged with --lockstep)", OPT_TEXT, NULL, NULL }, \
-	{ NODE_OPT_LINE, "line-max", "SIZE", "accept client lines of up to SIZE (default 12M)", OPT_TEXT, NULL, NULL }
+	{ NODE_OPT_LINE, "line-max", "SIZE", "accept client lines of up to SIZE (default 12M)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_CANONICAL, "canonical-options", NULL, \
+	  "print the options with their full names, one per line, and exit", OPT_TEXT, NULL, NULL }
 
 /* For the tool's -h. */
 #define NODE_BRIEF(tool, protocol) { \
@@ -88,7 +90,7 @@ void node_options_init(struct node_options *, const struct protocol *);
 /* Takes the option; false: it is none of these.  What is wrong in itself ends the process with status 2. */
 bool node_options_take(struct node_options *, int id, const struct opt_state *);
 
-/* Checks them together, and draws a seed where none was given. */
+/* Checks them together, and draws a seed where none was given.  With --canonical-options, it prints them and exits instead. */
 void node_options_end(struct node_options *);
 
 #endif

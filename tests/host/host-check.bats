@@ -34,9 +34,20 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 		checked 2 'mutually exclusive' "$node" 'option --volatile'
 		checked 2 'makes it exit' "$node" 'option --help'
 		checked 0 "stops the node's clock" "$node" 'option --lock'
-		checked 2 '--heartbeat needs a value' "$node" 'option --heartbeat'
+		checked 2 "'--heartbeat' needs an argument" "$node" 'option --heartbeat'
 	done
 	assert_equal "$(ls)" host
+}
+
+@test "check reads the options as the node does, whatever their spelling" {
+	echo n1 >n1.grid
+	checked 2 "the directory '$PWD/missing' does not exist" 'option --metrics=m' 'option --metr' "option $PWD/missing/m"
+	checked 2 'makes it exit' 'option --canonical-options'
+	checked 2 "--seed 'x'" 'option --nodes=n1' 'option --nodes=n2' 'option --seed=x'
+	silent 'option --metrics' 'option --lockstep'
+	silent 'node paxos-node' 'option --quorum-grid={id}.grid'
+	silent 'option --'
+	assert_equal "$(ls)" $'host\nn1.grid'
 }
 
 @test "the options --r, --re and --me of stored settings mean --request-timeout and --metrics" {
@@ -268,6 +279,9 @@ stub() {
 	echo 'option --volatile' >>host
 	run -0 faultline-host -f host reload
 	assert_output --partial 'the node cannot start'
+	echo 'option --heartbeat=soon' >>host
+	run -2 faultline-host -f host reload
+	assert_output --partial "--heartbeat 'soon'"
 }
 
 # bats test_tags=long
