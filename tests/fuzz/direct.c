@@ -6,7 +6,7 @@
  * A shorter line executes the commands so far.  A thread serves the requests from a real store.
  */
 #include "lib/base/err.h"
-#include "cmd/kv-redis/rounds/round.h"
+#include "cmd/kv-redis/rounds/direct.h"
 #include "cmd/kv-redis/commands/script/scripts.h"
 #include "lib/node/keys/kv.h"
 #include "tests/fuzz/fuzz.h"
@@ -26,7 +26,6 @@ struct node {
 	struct kv *kv;
 	uint64_t index;
 	int socket;
-	bool reports_version_4;
 };
 
 static void put_reply_fields(struct node *n, const struct wire_line *line, struct buf *out)
@@ -35,7 +34,7 @@ static void put_reply_fields(struct node *n, const struct wire_line *line, struc
 	enum kv_class_kind class;
 
 	if (wire_text_is(line->type, "status")) {
-		buf_printf(out, "\"type\":\"status_ok\",\"leader\":\"n1\"%s", n->reports_version_4 ? ",\"timers\":0" : "");
+		buf_puts(out, "\"type\":\"status_ok\",\"leader\":\"n1\"");
 		return;
 	}
 	class = kv_classify(line->type.p, line->type.len, line->body.p, line->body.len, &error).kind;
@@ -149,6 +148,16 @@ static void run_clients(struct round *r, struct wire_text input, struct buf *rep
 
 /* --- The comparison --- */
 
+static bool has_direct_rounds;
+
+/* The linker's --wrap redirects the calls of direct_run. */
+typeof(direct_run) real_direct_run __asm__("__real_direct_run"), wrap_direct_run __asm__("__wrap_direct_run");
+
+size_t wrap_direct_run(struct round *r, enum backend_outcome *outcome)
+{
+	return has_direct_rounds ? real_direct_run(r, outcome) : 0;
+}
+
 /* Closes the socket. */
 static void run_kv_redis(int socket, struct wire_text input, bool is_direct, struct buf *replies)
 {
@@ -156,7 +165,6 @@ static void run_kv_redis(int socket, struct wire_text input, bool is_direct, str
 	static struct round round;
 	static struct scripts scripts;
 	struct linked_list watch_sets = {};
-	struct watch_set bystander = {};
 	struct backend backend = {};
 
 	client_init(&backend.client, "n1");
@@ -165,10 +173,7 @@ static void run_kv_redis(int socket, struct wire_text input, bool is_direct, str
 	backend_init(&backend, "n1", TIMEOUT_NS);
 	scripts_init(&scripts, true);
 	round_init(&round, &backend, &watch_sets, &scripts);
-	if (!is_direct) {
-		backend.lacks_mget_until_ns = UINT64_MAX;
-		linked_list_prepend(&watch_sets, &bystander.link);
-	}
+	has_direct_rounds = is_direct;
 	run_clients(&round, input, replies);
 	CHECK(!backend.has_failed);
 	round_init(&round, nullptr, nullptr, nullptr);
@@ -181,7 +186,7 @@ static void run_kv_redis(int socket, struct wire_text input, bool is_direct, str
 static struct buf run(struct wire_text input, bool is_direct)
 {
 	static const char mark[] = "[\"version\",4,7,0]", list[] = "{\"type\":\"list\"}";
-	struct node node = { .kv = kv_new(1), .reports_version_4 = input.len % 2 };
+	struct node node = { .kv = kv_new(1) };
 	struct buf result = {};
 	pthread_t thread;
 	int pair[2];

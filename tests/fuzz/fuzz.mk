@@ -24,6 +24,9 @@ build/fuzz/nodes build/fuzz/keys $(BUILD)/tests/fuzz/nodes $(BUILD)/tests/fuzz/k
 # Most inputs of these targets are invalid lines, so they print no warnings.
 build/fuzz/paxos build/fuzz/raft $(BUILD)/tests/fuzz/paxos $(BUILD)/tests/fuzz/raft: OWN_LDFLAGS = -Wl,--wrap=warn
 
+# This target compares kv-redis with and without its direct rounds.
+build/fuzz/direct $(BUILD)/tests/fuzz/direct: OWN_LDFLAGS = -Wl,--wrap=direct_run
+
 .PHONY: fuzz
 fuzz: deps  ## run each fuzz target for FUZZ_SECONDS (60)
 	@tests/tools/packages $(FUZZ_PACKAGES)

@@ -52,40 +52,17 @@ setup_file() {
 	END
 }
 
-@test "commits are brief and can be long once a status shows version 4, which kv-redis does not request" {
+@test "a round of 1,000 commands is one commit with a brief reply" {
 	scenario <<-'END'
-		def commits_of(relay, commands):
+		def commits_of(commands):
 		    relay.requests.clear()
 		    client.pipeline(commands)
-		    assert 'version' not in str(relay.requests)
 		    return [(len(body['txn']), 'brief' in body) for body in relay.requests if is_commit(body)]
 
 		relay = Relay()
-		relay.hide_version_4()
 		client = Server('-s', relay.address).client()
-		sets, increments = [['SET', 'k', 1]] * 1000, [['INCR', f'n{n}'] for n in range(1000)]
-		for commands in sets, increments, sets:
-		    assert all(count <= 1000 and not brief for count, brief in commits_of(relay, commands))
-		relay.rewrite = lambda line: line
-		eventually(lambda: commits_of(relay, sets) == [(1001, True)])
-		eventually(lambda: commits_of(relay, increments) == [(2001, True)])
-	END
-}
-
-@test "GETs succeed with a node that does not know mget, and stop sending it" {
-	scenario <<-'END'
-		relay = Relay()
-		relay.rewrite = lambda line: line.replace(b'"type":"mget"', b'"type":"unknown"')
-		client = Server('-s', relay.address).client()
-		equal(client('SET', 'old', 1), OK)
-
-		def sends_mget():
-		    relay.requests.clear()
-		    equal(client.pipeline([['GET', 'old'], ['GET', 'none']]), [b'1', None])
-		    return any(body['type'] == 'mget' for body in relay.requests)
-
-		assert sends_mget()
-		eventually(lambda: not sends_mget())
+		eventually(lambda: commits_of([['SET', 'k', 1]] * 1000) == [(1001, True)])
+		eventually(lambda: commits_of([['INCR', f'n{n}'] for n in range(1000)]) == [(2001, True)])
 	END
 }
 

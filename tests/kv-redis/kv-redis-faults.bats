@@ -31,7 +31,7 @@ setup_file() {
 @test "a commit succeeds once even if its lost reply was too long for the nodes to keep" {
 	scenario <<-'END'
 		relay = Relay()
-		relay.hide_version_4()
+		relay.rewrite = lambda line: line.replace(b',"brief":true', b'')
 		client = Server('-s', relay.address).client()
 		relay.on_request = lambda body: 1 + is_commit(body)
 		relay.on_reply = lambda body: body['type'] != 'txn_ok'

@@ -189,3 +189,29 @@ with_refusals() {
 		equal(run_stdio(b'SET a 2\n', '-s', relay.address).returncode, 4)
 	END
 }
+
+# A leader of 0.7.0 replies in this way if its store is below version 4, and a member is outdated or silent.
+@test "a write that the store's version rules out gets ERR with the member's name, and reads continue" {
+	scenario <<-'END'
+		def refuse(line):
+		    message = json.loads(line)
+		    body = message['body']
+		    if is_commit(body):
+		        refused.add(body['msg_id'])
+		        body.update(type='status', session=None)
+		    elif body.get('in_reply_to') in refused:
+		        message['body'] = dict(type='error', in_reply_to=body['in_reply_to'], code=11, text="waits for 'n3'",
+		                               reason=reason, needs_version=4)
+		    return json.dumps(message, separators=(',', ':')).encode() + b'\n'
+
+		relay, refused = Relay(), set()
+		client = Server('-s', relay.address).client()
+		equal(client('SET', 'k', 1), OK)
+		relay.rewrite, error = refuse, "-ERR waits for 'n3'"
+		for reason in 'node_outdated', 'version_unknown':
+		    equal(client('SET', 'k', 2, 'EX', 60), error)
+		    equal(client.pipeline([['SET', 'k', 3], ['GET', 'k'], ['INCR', 'k']]), [error, b'1', error])
+		relay.rewrite = lambda line: line
+		equal(client('INCR', 'k'), 2)
+	END
+}

@@ -29,7 +29,7 @@ setup_file() {
 		relay = Relay()
 		server = Server('-s', relay.address)
 		client = server.client()
-		keys = [b'listed%03d' % n + b'x' * KIB for n in range(100)]
+		keys = [b'listed%04d' % n for n in range(1100)]
 		equal(client.pipeline([['SET', key, 1] for key in keys]), [OK] * len(keys))
 		await_second_page, release = relay.hold(lambda body: str(body.get('after')).startswith('listed'))
 		client.send(['KEYS', 'listed*'])
@@ -110,13 +110,13 @@ setup_file() {
 	run -4 timeout 60 kv-redis -s - --listen unix:socket </dev/null
 }
 
-@test "an MSET of 1,000 keys also waits for another process's turn" {
+@test "an MSET of 100,000 keys also waits for another process's turn" {
 	scenario <<-'END'
 		relay = Relay()
 		client = Server('-s', relay.address).client()
 		eventually(lambda: 'token' in request({'type': 'lease', 'lease': 'far', 'ttl': 600000, 'lock': ['redis', 'turn']}))
 		try:
-		    client.send(['MSET', *[word for n in range(1000) for word in (f'full{n}', n)]])
+		    client.send(['MSET', *[word for n in range(100000) for word in (f'full{n}', n)]])
 		    eventually(lambda: any(body['type'] in ('lease', 'txn') for body in relay.requests))
 		    equal(list(filter(is_commit, relay.requests)), [])
 		finally:

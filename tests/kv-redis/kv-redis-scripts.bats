@@ -190,14 +190,3 @@ setup_file() {
 		equal(times, sorted(times))
 	END
 }
-
-@test "scripts that are each within 1,000 operations do not move the cluster to version 4" {
-	scenario <<-'END'
-		relay = Relay()
-		relay.hide_version_4()
-		c, write = Server('-s', relay.address).client(), "for i = 1, 600 do redis.call('set', ARGV[1] .. i, 1) end return 1"
-		equal(c.pipeline([['EVAL', write, 0, 'a'], ['EVAL', write, 0, 'b']]), [1, 1])
-		equal([len(body['txn']) for body in relay.requests if is_commit(body)], [602, 602])
-		assert 'version' not in str([body['txn'] for body in relay.requests if body['type'] == 'txn'])
-	END
-}

@@ -88,22 +88,6 @@ static bool is_refused_or_reply_lost(const struct wire_line *reply)
 	return is_lasting_refusal(reply) || is_reply_lost(reply);
 }
 
-/* The nodes' error starts with the quoted name of an operation, which means nothing to a Redis client. */
-static enum backend_outcome reword_outdated(struct backend *b)
-{
-	char rest[sizeof(b->why)] = "";
-
-	if (wire_lacking_version(b->reply) > 4)
-		return BACKEND_OUTDATED;
-	if (client_is_error(b->reply, WIRE_MALFORMED))
-		snprintf(rest, sizeof(rest), WIRE_OUTDATED "%.*s': upgrade that node", (int)b->reply->src.len, b->reply->src.p);
-	else
-		snprintf(rest, sizeof(rest), "%s", strchrnul(b->why + 1, '\''));
-	b->has_version_4 = false;
-	return backend_fail(b, BACKEND_OUTDATED, "expiry, or a transaction of more than %d operations,%s",
-			    REDIS_BATCH_OPERATIONS, rest + 1);
-}
-
 uint64_t backend_rights_of(const struct wire_line *line)
 {
 	return wire_line_number(WIRE_NAMES("restricted"), line);
@@ -128,9 +112,7 @@ static enum backend_outcome classify(struct backend *b)
 	case WIRE_PRECONDITION:
 		return BACKEND_CONFLICT;
 	case WIRE_UNAVAILABLE:
-		return wire_reason_is_full(b->reason) ? BACKEND_FULL : reword_outdated(b);
-	case WIRE_MALFORMED:
-		return wire_lacking_version(b->reply) ? reword_outdated(b) : BACKEND_REJECTED;
+		return wire_reason_is_full(b->reason) ? BACKEND_FULL : BACKEND_OUTDATED;
 	case WIRE_FORBIDDEN:
 		return BACKEND_FORBIDDEN;
 	case WIRE_NO_NODE:
@@ -194,16 +176,6 @@ static void note_timeout(struct backend *b)
 	b->timed_out_ns = monotonic_ns();
 }
 
-/* The probes for the leader report the store's version, so kv-redis can use version 4 without requesting it. */
-static void update_version(struct backend *b, bool was_connected)
-{
-	if (!was_connected)
-		b->has_version_4 = false;
-	else if (b->leader.version != LEADER_VERSION_UNKNOWN)
-		b->has_version_4 = b->leader.version == LEADER_HAS_VERSION_4;
-	b->leader.version = LEADER_VERSION_UNKNOWN;
-}
-
 /* Sets `reply` to the final reply, or returns false at the deadline. */
 static bool exchange(struct backend *b, struct request *r)
 {
@@ -223,7 +195,6 @@ static bool exchange(struct backend *b, struct request *r)
 		leader_forget(&b->leader);
 		b->session_expiry_ns = 0;
 	}
-	update_version(b, was_connected);
 	if (!b->reply) {
 		note_timeout(b);
 		return false;
@@ -259,9 +230,6 @@ void backend_drain(struct backend *b)
 
 	while (b->client.link.in >= 0 && client_hear(&b->client, &line, 0) == 1)
 		;
-	/* The next connection may lead to an older cluster, which `brief` would upgrade. */
-	if (b->client.link.in < 0)
-		b->has_version_4 = false;
 	require_link(b);
 }
 
@@ -394,7 +362,6 @@ void backend_disconnect(struct backend *b)
 {
 	link_close(&b->client.link);
 	leader_forget(&b->leader);
-	b->has_version_4 = false;
 	b->session_expiry_ns = 0;
 }
 
@@ -413,7 +380,7 @@ enum backend_outcome backend_send_txn(struct backend *b, enum txn_kind kind)
 	if (b->request.members.len > REDIS_COMMIT_BYTES_MAX - ENVELOPE_BYTES)
 		return backend_fail(b, BACKEND_REJECTED, "the command is too large: a transaction has at most %d MiB as JSON",
 				    REDIS_COMMIT_BYTES_MAX >> 20);
-	request_flag(&b->request, "brief", b->has_version_4);
+	request_flag(&b->request, "brief", true);
 	request_flag(&b->request, "stale", kind == TXN_STALE_QUERY);
 	return kind == TXN_COMMIT ? backend_commit(b) : backend_query(b);
 }
@@ -443,7 +410,6 @@ enum backend_outcome backend_read(struct backend *b, struct wire_text key, struc
 	if (!client_number(b->reply, "ttl", &stored->ttl_ms))
 		stored->ttl_ms = 0;
 	if (!stored->value.kind || !client_number(b->reply, "index", &stored->index))
-		return backend_fail(b, BACKEND_REJECTED, "node '%.*s' is too old for kv-redis: upgrade it",
-				    (int)b->reply->src.len, b->reply->src.p);
+		return backend_malformed(b);
 	return BACKEND_OK;
 }

@@ -20,7 +20,7 @@ enum backend_outcome {
 	BACKEND_CONFLICT,               /* error 22 */
 	BACKEND_REJECTED,               /* a retry cannot help, but a smaller request may succeed */
 	BACKEND_FORBIDDEN,              /* error 40: the same, because the client lacks a right */
-	BACKEND_OUTDATED,               /* a node may lack version 4: see version.h */
+	BACKEND_OUTDATED,               /* error 11: a member keeps the store from the version that the request needs */
 	BACKEND_FULL,                   /* the nodes lack disk space or memory, as `reason` shows */
 	BACKEND_UNAVAILABLE,
 	BACKEND_UNKNOWN,
@@ -56,11 +56,6 @@ struct backend {
 	bool checked_for_ring;
 	uint64_t replied_ns, timed_out_ns;      /* the last time of each */
 	uint64_t session_expiry_ns;     /* a later commit starts a new session */
-
-	bool has_version_4;             /* false again after a lost connection, because the cluster may be another one */
-	char refusal[CLIENT_TEXT_BYTES];        /* why the cluster last refused that version */
-	uint64_t refused_until_ns;
-	uint64_t lacks_mget_until_ns;   /* a node did not know `mget`, so none is sent before this time */
 };
 
 /* The caller has initialized the client and its link. */

@@ -12,9 +12,6 @@ void leader_observe(void *observer, const struct wire_line *line)
 	if (!l->probe_id || !client_is_reply(line, l->probe_id))
 		return;
 	l->probe_id = 0;
-	/* Release 0.4.0 does not report `store_version`, but a status has `timers` from version 4 on. */
-	if (client_is(line, "status_ok"))
-		l->version = client_field(line, "timers").kind ? LEADER_HAS_VERSION_4 : LEADER_BEFORE_VERSION_4;
 	field = client_field(line, "leader");
 	if (!wire_string(&field, name, WIRE_NAME_BYTES_MAX)) {
 		leader_forget(l);
@@ -59,5 +56,4 @@ void leader_forget(struct leader *l)
 {
 	*l->name = '\0';
 	l->confirmed = false;
-	l->version = LEADER_VERSION_UNKNOWN;
 }

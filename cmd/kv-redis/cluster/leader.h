@@ -15,8 +15,6 @@ struct leader {
 	bool confirmed;
 	bool probed_by_name;            /* the last probe went to the candidate */
 	uint64_t probe_id, due_ns;
-	/* From the last reply to a probe, until the backend takes it. */
-	enum { LEADER_VERSION_UNKNOWN, LEADER_BEFORE_VERSION_4, LEADER_HAS_VERSION_4 } version;
 };
 
 /* Becomes the client's observer. */

@@ -8,8 +8,7 @@
 
 #include <stdlib.h>
 
-/* An older node's page includes values, and may extend into other databases.  So pages start small, and grow with the keys found. */
-enum { FIRST_PAGE_KEYS = 16, PAGE_GROWTH = 3, PAGE_KEYS_MAX = REDIS_BATCH_OPERATIONS, SCAN_COUNT = 10 };
+enum { PAGE_KEYS_MAX = 1000, SCAN_COUNT = 10 };
 
 struct listing {
 	enum listing_kind { LISTING_KEYS, LISTING_SCAN, LISTING_DBSIZE, LISTING_FLUSHDB } kind;
@@ -18,7 +17,8 @@ struct listing {
 	bool selects_type;              /* SCAN has a TYPE */
 	enum redis_type type;
 	bool flushes_all;               /* FLUSHALL is a FLUSHDB of each database in turn */
-	size_t steps, found;
+	bool has_checked_rights;        /* FLUSHALL: to all databases */
+	size_t found;
 	struct buf keys;                /* KEYS and SCAN: the reply's elements.  FLUSHDB: the page's keys as JSON. */
 	size_t key_ends[PAGE_KEYS_MAX + 1];     /* FLUSHDB: key i is between the offsets i and i + 1 */
 	bool has_deleted;
@@ -213,19 +213,20 @@ static enum backend_outcome begin_flushall(struct listing *l, struct backend *b)
 			break;
 	}
 	flush_database(l, 0);
+	l->has_checked_rights = true;
 	return outcome;
 }
 
 enum backend_outcome listing_step(struct listing *l, struct backend *b)
 {
-	size_t limit = earlier(FIRST_PAGE_KEYS + PAGE_GROWTH * l->pages.examined + l->steps++, PAGE_KEYS_MAX);
+	size_t limit = earlier(PAGE_KEYS_MAX, l->examined_max - l->pages.examined);
 	enum backend_outcome outcome;
 
 	if (l->pages.ended)
 		return BACKEND_OK;
-	if (l->flushes_all && l->steps == 1)
+	if (l->flushes_all && !l->has_checked_rights)
 		return begin_flushall(l, b);
-	outcome = pages_next(&l->pages, b, earlier(limit, l->examined_max - l->pages.examined), collect, l);
+	outcome = pages_next(&l->pages, b, limit, collect, l);
 	if (outcome == BACKEND_OK && l->kind == LISTING_FLUSHDB)
 		outcome = delete_page(l, b);
 	if (l->flushes_all && l->pages.ended && l->pages.database + 1 < REDIS_DATABASES)

@@ -112,7 +112,6 @@ enum backend_outcome fetch_all(struct backend *b, struct turn *turn, struct view
 {
 	struct fetch f = { .backend = b, .view = v, .remaining = v->wanted };
 	size_t count = v->wanted;
-	bool has_get = true;
 
 	view_forget(v);
 	*requests = 0;
@@ -121,14 +120,10 @@ enum backend_outcome fetch_all(struct backend *b, struct turn *turn, struct view
 		enum backend_outcome outcome;
 		bool uses_get;
 
-		count = has_get ? earlier(count, f.remaining) : 1;
+		count = earlier(count, f.remaining);
 		turn_renew(turn, b);
-		uses_get = count > 1 || (has_get && is_next_outlined(f));
+		uses_get = count > 1 || is_next_outlined(f);
 		outcome = uses_get ? get_next_keys(&f, count) : read_next_key(&f);
-		if (outcome == BACKEND_OUTDATED && uses_get) {
-			has_get = false;
-			continue;
-		}
 		if (outcome == BACKEND_REJECTED && count > 1 && may_divide) {
 			count /= 2;
 			continue;

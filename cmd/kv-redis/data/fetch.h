@@ -2,7 +2,7 @@
  * fetch: reads the wanted keys of a view from the store, each with its value, index and remaining time.
  *
  * A batch is one txn of `get` operations, and reads its keys at one instant.  The store rejects a batch of several keys
- * whose values exceed 4 MiB.  Nodes of release 0.3.0 or older reject every batch, so there each key needs a `read`.
+ * whose values exceed 4 MiB.
  */
 #ifndef KV_REDIS_FETCH_H
 #define KV_REDIS_FETCH_H

@@ -14,16 +14,12 @@ enum { PAGES_RANGES = 2 };
 struct pages {
 	unsigned database;
 	struct buf pattern;
-	struct key_range {
-		struct buf prefix;      /* of the JSON text of its keys */
-		struct buf before;      /* a key that sorts before them; empty: the start of the store */
-	} ranges[PAGES_RANGES];
+	struct buf prefixes[PAGES_RANGES];      /* of the JSON text of each range's keys */
 
 	struct buf after;               /* the last key examined, as JSON; empty at first.  The caller may set it. */
 	bool deletes;                   /* set by the caller, who will delete the keys */
-	bool omits_prefix;              /* an older node has refused that field */
 	bool ended;
-	size_t examined;                /* the keys within the ranges so far, matching or not */
+	size_t examined;                /* the keys so far, matching or not */
 	struct buf key;
 };
 

@@ -61,7 +61,7 @@ enum backend_outcome transaction_fetch(struct transaction *t, bool may_divide)
 	t->is_fetch_linearizable = t->is_fetch_stale = false;
 	if (t->expects_changes && leader_name(&t->backend->leader)) {
 		outcome = fetch_stale(t->backend, t->view);
-		/* Old nodes and large values need the usual fetch. */
+		/* Large values need the usual fetch. */
 		t->expects_changes = t->is_fetch_stale = outcome == BACKEND_OK;
 		if (outcome == BACKEND_OK || outcome == BACKEND_UNAVAILABLE)
 			return outcome;
@@ -91,19 +91,6 @@ static size_t count_operations(const struct view *v)
 		count += (size_t)e->read + e->value_changed + needs_ttl_operation(e);
 	}
 	return count;
-}
-
-bool transaction_needs_version_4(const struct transaction *t)
-{
-	const struct view *v = t->view;
-	size_t operations = count_operations(v);
-
-	if (!v->changes || operations > REDIS_OPERATIONS_MAX)
-		return false;
-	for (size_t i = 0; i < v->count; i++)
-		if (needs_ttl_operation(&v->entries[i]))
-			return true;
-	return operations > REDIS_BATCH_OPERATIONS;
 }
 
 static void put_guard(struct request *r, const struct watch_set *set)
@@ -206,16 +193,11 @@ static enum backend_outcome identify_conflict(struct transaction *t, bool requir
 	return BACKEND_CONFLICT;
 }
 
-static size_t operations_max(const struct transaction *t)
-{
-	return t->backend->has_version_4 ? REDIS_OPERATIONS_MAX : REDIS_BATCH_OPERATIONS;
-}
-
 bool transaction_omits_turn(const struct transaction *t)
 {
 	const struct view *v = t->view;
 
-	return v->changes && !t->turn->held && count_operations(v) == operations_max(t);
+	return v->changes && !t->turn->held && count_operations(v) == REDIS_OPERATIONS_MAX;
 }
 
 /* A command such as SETNX needs the right to write even if it changes nothing. */
@@ -250,7 +232,7 @@ enum backend_outcome transaction_commit(struct transaction *t)
 {
 	const struct view *v = t->view;
 	size_t operations = count_operations(v);
-	bool requires_free_turn = v->changes && !t->turn->held && operations < operations_max(t);
+	bool requires_free_turn = v->changes && !t->turn->held && operations < REDIS_OPERATIONS_MAX;
 	bool checks_rights = t->backend->is_restricted && has_unused_writes(v);
 	enum backend_outcome outcome = check_run(t);
 	struct request *r;

@@ -29,8 +29,6 @@ struct transaction {
 /* Fetches every key that the view's runs have read.  See fetch_all for `may_divide`. */
 enum backend_outcome transaction_fetch(struct transaction *, bool may_divide);
 
-/* True if the last run's commit has a timer, or is too long for older nodes. */
-bool transaction_needs_version_4(const struct transaction *);
 /* True if the last run's commit has no room for the condition on the turn. */
 bool transaction_omits_turn(const struct transaction *);
 /* Commits the last run, which needs no fetch.  A run without changes is only verified, as far as that is necessary. */

@@ -37,8 +37,6 @@ enum {
 	REDIS_SCRIPT_CACHE_BYTES_MAX = 32 << 20,
 
 	REDIS_CURSORS_MAX = 4096,               /* beyond this, an old cursor of SCAN expires */
-	/* Of a round before version 4 of the store, and of a page of FLUSHDB.  Every release of the nodes accepts that many. */
-	REDIS_BATCH_OPERATIONS = 1000,
 };
 
 #endif

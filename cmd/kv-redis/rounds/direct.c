@@ -3,10 +3,8 @@
 #include "cmd/kv-redis/data/encoding.h"
 #include "cmd/kv-redis/protocol/allowance.h"
 
-/* A single command gains nothing, and its `read` works with any node. */
+/* A single command gains nothing. */
 enum { COMMANDS_MIN = 2 };
-/* After this time, the node that lacked `mget` may have been upgraded. */
-static const uint64_t MGET_RETRY_NS = 10 * SECOND_NS;
 
 enum direct_kind { DIRECT_NONE, DIRECT_GET, DIRECT_SET };
 
@@ -14,7 +12,7 @@ struct direct {
 	struct round *round;
 	enum direct_kind kind;          /* that of the first command */
 	struct buf *fields;             /* of the request */
-	size_t commands, commands_max, input_bytes;
+	size_t commands, input_bytes;
 };
 
 /* --- The request --- */
@@ -36,7 +34,7 @@ static bool begin_request(struct direct *d, enum direct_kind kind)
 	struct backend *b = d->round->backend;
 
 	d->kind = kind;
-	if (kind == DIRECT_GET && monotonic_ns() >= b->lacks_mget_until_ns) {
+	if (kind == DIRECT_GET) {
 		d->fields = &backend_begin(b, "mget")->members;
 		buf_puts(d->fields, "\"keys\":[");
 		return true;
@@ -45,7 +43,6 @@ static bool begin_request(struct direct *d, enum direct_kind kind)
 	if (kind == DIRECT_SET && !d->round->watch_sets->first) {
 		d->fields = &backend_begin(b, "txn")->members;
 		buf_puts(d->fields, "\"txn\":[[\"missing\"," TURN_KEY "]");
-		d->commands_max = earlier(d->commands_max, round_operations_max(d->round) - 1);
 		return true;
 	}
 	return false;
@@ -74,7 +71,7 @@ static bool put_member(struct direct *d, const struct round_member *m)
 
 	if (!redis_session_begin_direct(s))
 		return false;
-	for (size_t i = 0; i < m->commands && d->commands < d->commands_max && d->input_bytes < ROUND_INPUT_BYTES; i++) {
+	for (size_t i = 0; i < m->commands && d->commands < d->round->commands_max && d->input_bytes < ROUND_INPUT_BYTES; i++) {
 		size_t offset = s->draft.next;
 		const struct resp_arguments *command = redis_session_take(s);
 		enum direct_kind kind = kind_of(command, s->draft.database);
@@ -156,7 +153,7 @@ static enum backend_outcome reply_to_gets(struct round *r)
 
 size_t direct_run(struct round *r, enum backend_outcome *outcome)
 {
-	struct direct d = { .round = r, .commands_max = r->commands_max };
+	struct direct d = { .round = r };
 	struct backend *b = r->backend;
 
 	if (!build_request(&d))
@@ -167,10 +164,6 @@ size_t direct_run(struct round *r, enum backend_outcome *outcome)
 	}
 	buf_putc(d.fields, ']');
 	*outcome = backend_query(b);
-	if (*outcome == BACKEND_REJECTED && client_is_error(b->reply, WIRE_NOT_SUPPORTED)) {
-		b->lacks_mget_until_ns = monotonic_ns() + MGET_RETRY_NS;
-		return 0;
-	}
 	if (*outcome == BACKEND_OK)
 		*outcome = reply_to_gets(r);
 	return d.commands;

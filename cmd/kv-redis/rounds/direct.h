@@ -2,8 +2,7 @@
  * direct: the fast path for a round of only `SET KEY VALUE`, or only `GET KEY`.
  *
  * Such a round needs no view.  Each command is encoded straight into one request: a txn of writes, or an `mget`.  The
- * replies and the stored values are those of the general path.  Nodes of release 0.4.0 or older reply to `mget` with
- * error 10, and GETs then take the general path for a while.
+ * replies and the stored values are those of the general path.
  */
 #ifndef KV_REDIS_DIRECT_H
 #define KV_REDIS_DIRECT_H

@@ -3,7 +3,6 @@
 #include "cmd/kv-redis/rounds/direct.h"
 #include "cmd/kv-redis/commands/script/scripts.h"
 #include "cmd/kv-redis/data/transaction.h"
-#include "cmd/kv-redis/cluster/version.h"
 #include "cmd/kv-redis/protocol/allowance.h"
 
 enum {
@@ -79,7 +78,7 @@ static void run_members(struct attempt *a)
 	a->commands = a->store_commands = 0;
 	for (struct round_member *m = r->members; m < r->members + r->count; m++) {
 		struct redis_run run = {
-			.view = &r->view, .operations_max = round_operations_max(r),
+			.view = &r->view, .operations_max = ROUND_OPERATIONS_MAX,
 			.commands_max = earlier(m->commands, remainder_of(r->commands_max, a->commands)),
 			.input_bytes_max = remainder_of(ROUND_INPUT_BYTES, input_bytes),
 			.reply_bytes_max = remainder_of(ROUND_REPLY_BYTES, reply_bytes),
@@ -242,9 +241,6 @@ static enum backend_outcome run_until_committed(struct attempt *a)
 			outcome = restart(a);
 		} else if (r->view.misses) {
 			outcome = transaction_fetch(&a->transaction, a->store_commands <= 1);
-		} else if (!r->backend->has_version_4 && transaction_needs_version_4(&a->transaction)) {
-			/* The version ends downgrades, so one command alone must need it. */
-			outcome = a->store_commands > 1 ? split(a) : version_require_4(r->backend);
 		} else if (!a->has_awaited_turn && transaction_omits_turn(&a->transaction)) {
 			a->has_awaited_turn = true;
 			outcome = turn_await(&r->turn, r->backend, monotonic_ns());

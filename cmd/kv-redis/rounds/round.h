@@ -19,7 +19,9 @@
 #include "cmd/kv-redis/cluster/turn.h"
 
 enum {
-	ROUND_COMMANDS_MAX = REDIS_BATCH_OPERATIONS,
+	ROUND_COMMANDS_MAX = 1000,
+	/* Of a round of several commands, apart from timers.  Each command can read and write a key, and one operation checks the turn. */
+	ROUND_OPERATIONS_MAX = 2 * ROUND_COMMANDS_MAX + 1,
 	ROUND_INPUT_BYTES = 512 << 10, ROUND_REPLY_BYTES = 8 << 20,     /* a round ends with the command that reaches either */
 };
 
@@ -41,12 +43,6 @@ struct round {
 	struct round_member members[ROUND_COMMANDS_MAX];        /* the caller sets their sessions, and their number */
 	size_t count;
 };
-
-/* The limit for a round of several commands, apart from timers.  With version 4, each command can read and write a key. */
-static inline size_t round_operations_max(const struct round *r)
-{
-	return r->backend->has_version_4 ? 2 * ROUND_COMMANDS_MAX + 1 : REDIS_BATCH_OPERATIONS;
-}
 
 /* The round must be zeroed. */
 void round_init(struct round *, struct backend *, struct linked_list *, struct scripts *);

@@ -3,7 +3,6 @@
 #include "cmd/kv-redis/data/encoding.h"
 #include "cmd/kv-redis/data/fetch.h"
 #include "cmd/kv-redis/commands/listing.h"
-#include "cmd/kv-redis/cluster/version.h"
 #include "cmd/kv-redis/protocol/allowance.h"
 
 enum { PREFETCH_KEYS = 1000, PREFETCH_KEY_BYTES = 256 << 10 };
@@ -44,8 +43,6 @@ void stepper_begin_pass(struct stepper *st, struct redis_session *const *session
 
 	view_clear(v);
 	allowance_reset();
-	if (!st->backend->has_version_4)
-		return;
 	for (size_t i = 0; i < count && !is_full(v); i++) {
 		redis_session_begin_step(sessions[i], &c);
 		if (!call_is_watch(&c))
@@ -70,17 +67,12 @@ static bool is_next_key_prefetched(struct stepper *st, const struct redis_sessio
 	return call_is_watch(c) && find_prefetched(st, encode_key(st, c, s->steps + 1));
 }
 
-/* The store records deletions only from version 4 on, so that version must precede the read. */
 static enum backend_outcome read_single(struct stepper *st, const struct call *c, size_t position, struct stored_key *stored)
 {
 	const struct view_entry *e = want_key(&st->single, c, position);
-	enum backend_outcome outcome = version_require_4(st->backend);
+	enum backend_outcome outcome = fetch_batch(st->backend, &st->single);
 
-	if (outcome == BACKEND_OK)
-		outcome = fetch_batch(st->backend, &st->single);
 	*stored = e->stored;
-	if (outcome == BACKEND_OUTDATED)
-		outcome = backend_read(st->backend, view_key(&st->single, e), stored);
 	view_clear(&st->single);
 	return outcome;
 }

@@ -112,10 +112,6 @@ class Relay:
     def heal(self):
         self.on_request = self.on_reply = lambda body: 1
 
-    def hide_version_4(self):
-        """Makes each status look like that of a cluster whose store is older."""
-        self.rewrite = lambda line: re.sub(rb',"timers":\d+', b'', line)
-
     def accept(self):
         while True:
             near, _ = self.listener.accept()

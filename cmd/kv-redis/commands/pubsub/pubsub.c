@@ -82,8 +82,6 @@ static enum backend_outcome send_index_request(struct backend *b, uint64_t *inde
 	struct stored_key fence;
 	struct wire_walk walk;
 
-	if (outcome == BACKEND_OUTDATED)
-		return backend_fail(b, outcome, "subscriptions need nodes of version 0.4.0 or later");
 	if (outcome != BACKEND_OK)
 		return outcome;
 	if (!backend_walk_reply(b, WIRE_NAMES("txn"), &walk) || !fetch_parse_get(&walk, &fence))
