@@ -35,7 +35,6 @@ void client_release(struct client *c)
 {
 	link_release(&c->link);
 	buf_release(&c->line);
-	buf_release(&c->unicast.refusers);
 }
 
 bool client_is_early_refusal(const struct client *c, const struct wire_line *line)
@@ -389,10 +388,6 @@ static int try(struct client *c, struct request *r, uint64_t until_ns, uint64_t 
 		}
 		if (!request_replied(r, &c->reply))
 			continue;
-		if (r->unrepeatable && unicast_is_inconclusive(&c->unicast, &c->reply)) {
-			c->why = "one node replied with an error, but a node older than 0.5.0 may have received the request too";
-			continue;
-		}
 		if (r->is_final && r->is_final(&c->reply))
 			return 1;
 		return client_must_retry(c, &c->reply) ? -1 : 1;

@@ -31,7 +31,6 @@ struct request {
 	bool once;                      /* it is a change, and needs a session */
 	bool unicast;                   /* it has no session, and only one node may run it: see unicast.h */
 	bool idempotent;                /* with `unicast`: on several nodes it wastes work, but has the same effect */
-	bool unrepeatable;              /* with `unicast`: a second run can fail because the first has succeeded */
 	bool marks_retries;             /* each try after the first has `"retry":true` */
 	bool (*is_final)(const struct wire_line *);     /* selects errors that are not to be retried; or nullptr */
 

@@ -12,8 +12,6 @@ static const uint64_t SILENCE_NS = 2 * SECOND_NS;
 /* Probes by name count from here, so that a late reply is never taken for the reply to a request. */
 static const uint64_t FIRST_PROBE_ID = UINT64_C(1) << 52, ROUTER_PROBE_ID = (UINT64_C(1) << 52) - 1;
 
-enum { REFUSING_VERSION = 5 };          /* a node that understands this version refuses an unprobed request */
-
 enum probe { PROBE_FOUND, PROBE_REJECTED, PROBE_SILENT };
 
 /* The results of the probes that precede one attempt. */
@@ -50,7 +48,6 @@ static void note_router(struct search *s, const struct wire_line *reply)
 {
 	struct wire_text nodes = client_field(reply, "nodes").json, down = client_field(reply, "down").json;
 
-	s->client->unicast.routed = true;
 	s->all_down = client_is(reply, "nodes_ok") && nodes.len > strlen("[]") && nodes.len == down.len;
 }
 
@@ -194,8 +191,6 @@ const char *unicast_find(struct client *c, const struct request *r, uint64_t dea
 {
 	struct search s = { .client = c, .deadline_ns = deadline_ns };
 
-	c->unicast.routed = c->unicast.has_nodes = false;
-	buf_clear(&c->unicast.refusers, SIZE_MAX);
 	if (!run_search(&s, r->idempotent))
 		return "*";
 	if (*s.confirmed)
@@ -207,58 +202,10 @@ const char *unicast_find(struct client *c, const struct request *r, uint64_t dea
 	return nullptr;
 }
 
-/* --- Unprobed requests --- */
-
-static bool has_refusing_version(const struct wire_line *status, const char *field)
+/* Another server may imitate the rest of a status, and ignore the field. */
+bool unicast_is_refused(const struct unicast *u, const struct wire_line *line)
 {
-	uint64_t version;
-
-	return client_number(status, field, &version) && version >= REFUSING_VERSION;
-}
-
-static bool is_refuser(const struct unicast *u, const struct wire_value *node)
-{
-	for (size_t at = 0; at < u->refusers.len; at += strlen(u->refusers.at + at) + 1)
-		if (wire_is(node, u->refusers.at + at))
-			return true;
-	return false;
-}
-
-static bool are_refusers(const struct unicast *u, struct wire_value nodes)
-{
-	struct wire_value node;
-	struct wire_walk walk;
-
-	if (!nodes.kind || !wire_walk_init(&walk, nodes.json))
-		return false;
-	while (wire_walk_next(&walk, &node))
-		if (!is_refuser(u, &node))
-			return false;
-	return true;
-}
-
-bool unicast_is_refused(struct unicast *u, const struct wire_line *line)
-{
-	char name[WIRE_NAME_BYTES_MAX + 1];
-
-	if (!u->unprobed || !client_is(line, "status_ok") || !client_field(line, "voters").kind)
-		return false;
-	u->has_nodes = true;
-	if (has_refusing_version(line, "store_version"))
-		return true;
-	if (!has_refusing_version(line, "understands"))
-		return false;
-	/* An upgraded cluster keeps its store version, so each member has to reply. */
-	copy_src(name, line);
-	buf_add(&u->refusers, name, strlen(name) + 1);
-	return is_voter(line, name) && are_refusers(u, client_field(line, "voters")) &&
-	       are_refusers(u, client_field(line, "learners"));
-}
-
-bool unicast_is_inconclusive(const struct unicast *u, const struct wire_line *reply)
-{
-	return u->unprobed && u->has_nodes && !u->routed && client_is(reply, "error") &&
-	       !client_is_error(reply, WIRE_NOT_SUPPORTED) && !client_is_error(reply, WIRE_MALFORMED);
+	return u->unprobed && client_is(line, "status_ok") && client_field(line, "understands").kind;
 }
 
 /* --- Changes with a session --- */

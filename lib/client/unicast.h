@@ -6,7 +6,6 @@
  *
  * A server that ignores the probes cannot be distinguished from a cluster that is down.  So after a silence the request goes
  * to "*" with the field "unprobed":true.  Such a server ignores the field too, while a node refuses the request with error 11.
- * Nodes before 0.5.0 ignore the field as well, so on a broadcast network several of them can run the request.
  */
 #ifndef KV_UNICAST_H
 #define KV_UNICAST_H
@@ -17,9 +16,6 @@ struct unicast {
 	uint64_t probes;                /* the number of probes sent by name */
 	char last[WIRE_NAME_BYTES_MAX + 1];     /* the node that unicast_find chose last, or empty */
 	bool unprobed;                  /* the current attempt has that field */
-	bool routed;                    /* netfault has replied, so only one node gets the attempt */
-	bool has_nodes;                 /* a node has sent its status since the attempt */
-	struct buf refusers;            /* the names of those that refuse the field, each with its NUL */
 
 	/* For changes with a session */
 	uint64_t read_id;               /* a read for "*" that passed no ring; 0: none */
@@ -37,9 +33,7 @@ struct client;
  */
 const char *unicast_find(struct client *, const struct request *, uint64_t deadline_ns);
 /* Looks at each message after an attempt.  True once it is certain that no node runs that attempt, even if it was lost. */
-bool unicast_is_refused(struct unicast *, const struct wire_line *);
-/* True if the reply is one node's error, and another node may still run the attempt or have run it. */
-bool unicast_is_inconclusive(const struct unicast *, const struct wire_line *reply);
+bool unicast_is_refused(const struct unicast *, const struct wire_line *);
 
 /* Notes the first reply to a read for "*" that passed no ring.  A second reply proves a broadcast network. */
 void unicast_expect(struct unicast *, const struct wire_line *reply);

@@ -334,7 +334,7 @@ der_entry() {
 	has_logged n1 "'n1/tls/ca.crt' lacks 1 of its former revocations"
 }
 
-@test "kv health compares revocation lists, except with a host whose version ignores them" {
+@test "kv health compares revocation lists" {
 	make_company n1 n2
 	add_client bob clients-ca /CN=bob
 	revoke bob
@@ -343,10 +343,6 @@ der_entry() {
 	eventually on_host n1 put a 1
 	run -1 on_host n1 health
 	assert_output --partial 'a revocation is missing: a revocation list on n1 differs from that on n2'
-	echo "socat - UNIX-CONNECT:n1/run/clients | sed -u 's/,\"revocation_lists_checksum\":0//'" >as-older-version
-	socat UNIX-LISTEN:older,fork 'EXEC:sh as-older-version' 3>&- &
-	started+=($!)
-	kv -s unix:older -t "${patience}s" health
 	sed '1i revoked eve' pki/clients-ca.crt >n1/clients.crt
 	names_source() { on_host n1 health | grep -q 'clients.pem on n2 differs from that on n1'; }
 	eventually names_source

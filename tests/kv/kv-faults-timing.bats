@@ -64,13 +64,14 @@ assert_recorded() {
 	assert_equal "$(wc -l <a.log)" 1
 }
 
-@test "watch exits 4 when its node is silent for longer than the timeout" {
+@test "watch and list --keys --json exit 4 if a reply lacks the index or the sizes" {
 	with_fakes <<-'END'
-		serve s '{"type":"watch_ok"}'
-		record out kv watch -t 2s p
+		serve s '{"type":"watch_ok"}' '{"type":"list_ok","items":[["k",7]],"more":false}'
+		record watch kv watch
+		record list kv list --keys --json
 	END
-	assert_recorded out 4 "kv: cannot continue to watch: no reply from 'n1' within 2s: events may be missing"
-	assert_equal "$(jq -s '.[0].body.prefix' s.log)" '"p"'
+	assert_recorded watch 4 "kv: watch: unexpected reply 'watch_ok' from n1"
+	assert_recorded list 4 "kv: list: unexpected reply 'list_ok' from n1"
 }
 
 @test "status queries all addresses, then the other members by name, and waits a second for each" {

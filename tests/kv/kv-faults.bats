@@ -207,23 +207,6 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 ["",["x","y"]]'
 }
 
-@test "watch ends with 4 and says so when its events may have a gap" {
-	event='{"type":"event","watch":%id,"index":3,"key":"k","value":1}'
-	serve s '{"type":"watch_ok"}' "also $event" close
-	run --separate-stderr kv watch
-	assert_failure 4
-	assert_output '{"index":3,"key":"k","value":1}'
-	assert_equal "$stderr" "kv: cannot continue to watch: the connection was closed: events may be missing"
-	serve again '{"type":"watch_ok"}' '{"type":"status_ok","counters":{"lines":50}}' \
-		'{"type":"status_ok","counters":{"lines":51}}' '{"type":"status_ok","counters":{"lines":4}}'
-	run --separate-stderr kv watch
-	assert_failure 4
-	assert_equal "$stderr" "kv: cannot continue to watch: 'n1' was restarted: events may be missing"
-	run bash -c "jq -c '[.dest, .body.type]' again.log | sort -u"
-	assert_output '["*","watch"]
-["n1","status"]'
-}
-
 @test "watch keeps its watch when a busy node refuses a renewal, and starts a new one after another error" {
 	ok='{"type":"watch_ok","index":3,"events":0,"start":3}'
 	busy='{"type":"error","code":11,"text":"too many requests are pending on this node: the limits are 1 requests and 1 MiB"}'

@@ -300,7 +300,7 @@ have_begun() {
 	assert_alone
 }
 
-@test "a key that is no lock is none, and nodes that know no leases have to be upgraded" {
+@test "a key that is no lock is none, and a server that knows no leases is exit 2" {
 	kv put plain 1
 	run kv lock plain -- ./work true
 	assert_failure 1
@@ -309,7 +309,7 @@ have_begun() {
 	eventually listening fake
 	run kv -s unix:fake lock x -- ./work true
 	assert_failure 2
-	assert_output "kv: cannot lock 'x': no such request: upgrade all nodes first"
+	assert_output "kv: cannot lock 'x': no such request"
 	assert_equal "$(cat work.log)" ""
 }
 

@@ -33,15 +33,6 @@ refuse() {
 	assert_output --partial "reworded; run 'kv --to GROUP lock ...'"
 }
 
-@test "a lock at a node without leases gets the advice to upgrade, by the reason or by an older node's text" {
-	refuse '"code":10,"text":"reworded","reason":"unknown_type"'
-	run -2 kv -t 60s -s unix:s lock a -- true
-	assert_output "kv: cannot lock 'a': reworded: upgrade all nodes first"
-	refuse '"code":10,"text":"no such request"'
-	run -2 kv -t 60s -s unix:s lock a -- true
-	assert_output "kv: cannot lock 'a': no such request: upgrade all nodes first"
-}
-
 @test "a reason outranks the text" {
 	refuse '"code":10,"text":"no such request","reason":"of_a_later_release"'
 	run -2 kv -t 60s -s unix:s lock a -- true

@@ -291,46 +291,9 @@ assert_unprobed_then_named() {
 	assert_unprobed_then_named change
 }
 
-@test "kv change does not retry a lost request at nodes that might have run it" {
-	run -4 kv_simulated 'timeout 18 cat >/dev/null;' 'ok + {store_version: 4}' -t 30s change r null 1
+@test "kv change does not retry a lost request at another server, which might have run it" {
+	run -4 kv_simulated 'timeout 18 cat >/dev/null;' ok -t 30s change r null 1
 	assert_equal "$(grep -c '"type":"change"' bus.log)" 1
-}
-
-# upgraded_status UNDERSTANDS: the body of a status reply in a cluster of n1 and n2 whose store has version 4.
-upgraded_status() {
-	echo "ok + {voters: [\"n1\", \"n2\"], learners: [], store_version: 4, understands: $1}"
-}
-
-# stopped_pair PREFIX JQ1 JQ2: runs a change in virtual time.  n1 and n2 run the shell commands PREFIX first, and then reply
-# with the bodies JQ1 and JQ2, n2 to a change one second later.
-stopped_pair() {
-	local id delay='while read -r line; do case $line in *change_ok*) sleep 1 ;; esac; echo "$line"; done'
-	for id in 1 2; do
-		cat >n$id.jq <<-.
-			def ok: {type: (.body.type + "_ok"), value: 1, leader: "n1"};
-			select(.dest == "*" or .dest == "n$id") | {src: "n$id", dest: .src, body: ({in_reply_to: .body.msg_id} + ${*:id+1:1})}
-		.
-	done
-	simulated_bus 2 "$1 exec jq -c --unbuffered -f n1.jq" "$1 jq -c --unbuffered -f n2.jq | $delay" -t 20s change r null 1
-}
-
-@test "kv change retries a lost request in an upgraded cluster only if every member refuses it" {
-	run -0 stopped_pair 'timeout 5 cat >/dev/null;' "$(upgraded_status 5)" "$(upgraded_status 5)"
-	assert_unprobed_then_named change
-	run -4 stopped_pair 'timeout 5 cat >/dev/null;' "$(upgraded_status 5)" "$(upgraded_status 4)"
-	assert_equal "$(grep -c '"type":"change"' bus.log)" 1
-}
-
-@test "kv change neither fails nor retries at one node's error while an older node runs the request" {
-	local code fails
-	for code in 11 22; do
-		fails="if .body.type == \"change\" then {type: \"error\", code: $code} else $(upgraded_status 5) end"
-		run -0 stopped_pair 'sleep 5;' "$fails" "$(upgraded_status 4)"
-		assert_output 1
-		assert_equal "$(grep -c '"type":"change"' bus.log)" 1
-	done
-	run -4 stopped_pair 'sleep 5;' "$fails" "(select(.body.type == \"status\") | $(upgraded_status 4))"
-	assert_output --partial "change 'r' may or may not have taken effect"
 }
 
 # routed FAULT HEAL JQ: runs a change in virtual time.  netfault's only node replies with the body JQ, and has FAULT for 5 s.
@@ -350,7 +313,7 @@ routed() {
 	simtime --seed 1 -- bash script "$1" "$2" </dev/null
 }
 
-@test "kv change waits for older nodes that netfault lists as down, and trusts the error of a paused one" {
+@test "kv change waits for a server that netfault lists as down, and trusts the error of a paused one" {
 	run -0 --separate-stderr routed crash restart ok
 	assert_output 1
 	run -1 routed pause resume 'if .body.type == "change" then {type: "error", code: 22} else ok end'

@@ -189,7 +189,7 @@ static void report_exits(const struct health *h, struct buf *line, json_t *objec
 	json_decref(exits);
 }
 
-/* Appends the least free space of any member, and the members that are low.  Older releases report no space. */
+/* Appends the least free space of any member, and the members that are low.  A node without a disk reports no space. */
 static void report_disks(const struct health *h, struct buf *line, json_t *object)
 {
 	static const char *const units[] = { "KiB", "MiB", "GiB", "TiB", "PiB" };

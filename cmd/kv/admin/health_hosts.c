@@ -20,13 +20,7 @@ static const char *refusal_of(const struct census_node *n)
 
 struct revocation_source {
 	const char *count, *checksum, *label;
-	bool is_optional;               /* a host without the checksum is of a version that ignores this source */
 };
-
-static bool reads(const struct census_node *n, const struct revocation_source *source)
-{
-	return !source->is_optional || json_object_get(n->status, source->checksum);
-}
 
 static bool report_revocations(const struct census *all, const struct census_node *view, const struct revocation_source *source,
 			       struct buf *line)
@@ -35,10 +29,10 @@ static bool report_revocations(const struct census *all, const struct census_nod
 	size_t differing = 0;
 
 	for (size_t i = 0; (n = next_member(all, view, &i));)
-		if (reads(n, source) && (!reads(most, source) || census_number(n, source->count) > census_number(most, source->count)))
+		if (census_number(n, source->count) > census_number(most, source->count))
 			most = n;
 	for (size_t i = 0; (n = next_member(all, view, &i));) {
-		if (!reads(n, source) || census_number(n, source->checksum) == census_number(most, source->checksum))
+		if (census_number(n, source->checksum) == census_number(most, source->checksum))
 			continue;
 		if (differing++)
 			buf_printf(line, ", %s", n->name);
@@ -52,8 +46,8 @@ static bool report_revocations(const struct census *all, const struct census_nod
 
 bool health_hosts_find_defect(const struct census *all, const struct census_node *view, struct buf *line)
 {
-	static const struct revocation_source names = { "revocations", "revocations_checksum", "clients.pem", false };
-	static const struct revocation_source lists = { "revoked_certificates", "revocation_lists_checksum", "a revocation list", true };
+	static const struct revocation_source names = { "revocations", "revocations_checksum", "clients.pem" };
+	static const struct revocation_source lists = { "revoked_certificates", "revocation_lists_checksum", "a revocation list" };
 	const struct census_node *n;
 
 	if (report_revocations(all, view, &names, line) || report_revocations(all, view, &lists, line))

@@ -183,20 +183,11 @@ void command_need_node(const struct command *c, const struct wire_line *answer)
 enum exit_status command_expect(const struct command *c, const struct wire_line *answer, const char *type)
 {
 	char text[CLIENT_TEXT_BYTES];
-	uint64_t code, lacking_version;
+	uint64_t code;
 
 	if (client_is_ok(answer, type))
 		return EXIT_DONE;
 	code = command_code(c, answer, text);
-	/* A node that does not know an operation finds the request malformed. */
-	lacking_version = code == WIRE_MALFORMED ? wire_lacking_version(answer) : 0;
-	if (lacking_version == 2)
-		die(EXIT_USAGE, "cannot %s%s%s%s: node '%.*s' is too old for this request: upgrade it", c->name,
-		    c->about ? " '" : "", c->about ? c->about : "", c->about ? "'" : "", (int)answer->src.len,
-		    answer->src.p);
-	if (lacking_version)
-		snprintf(text + strlen(text), sizeof(text) - strlen(text),
-			 "; node '%.*s' runs an older release without timers: upgrade it", (int)answer->src.len, answer->src.p);
 	if (code == WIRE_CRASH)
 		warn("%s%s%s%s may or may not have taken effect: %s", c->name, c->about ? " '" : "",
 		     c->about ? c->about : "", c->about ? "'" : "", text);

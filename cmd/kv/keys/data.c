@@ -113,11 +113,8 @@ void data_print(const struct command *c, const struct wire_value *value)
 
 static void put_index(struct buf *b, const struct command *c, const struct wire_line *answer)
 {
-	struct wire_value index = client_field(answer, "index");
+	struct wire_value index = data_member(c, answer, "index");
 
-	if (!index.kind)
-		die(EXIT_USAGE, "cannot get '%s': node '%.*s' is too old for --index: upgrade it", c->about,
-		    (int)answer->src.len, answer->src.p);
 	value_write(b, &index, true, true);
 	buf_putc(b, '\t');
 }
@@ -185,10 +182,7 @@ static void put_new_value(struct buf *b, const struct command *c)
 		value_put(b, c->operand[1], !c->raw);
 }
 
-/*
- * Writes the key and gives it its timer and lease, in one txn.  An older node would ignore the `ttl` field of a `write`,
- * but refuses the operation.
- */
+/* Writes the key and gives it its timer and lease, in one txn. */
 static void put_expiring(struct request *r, struct command *c)
 {
 	struct buf *b = request_field(r, "txn");

@@ -25,12 +25,11 @@ void data_print_member(const struct command *, const struct wire_line *answer, c
 /* Prints a value as get does: binary data unchanged, and anything else as text with a newline. */
 void data_print(const struct command *, const struct wire_value *);
 
-/* True if a page of `list` has the sizes of the values in place of the values. */
-static inline bool data_has_sizes(const struct wire_line *page)
+/* Exits if `list --keys --json` would take a page's values for their sizes. */
+static inline void data_require_sizes(const struct command *c, const struct wire_line *page)
 {
-	struct wire_value sizes = client_field(page, "sizes");
-
-	return wire_true(&sizes);
+	if (c->keys && c->json)
+		data_member(c, page, "sizes");
 }
 
 /* delete --prefix, and --all */

@@ -93,12 +93,6 @@ static void report_latest(struct versions *all, const struct command *c, uint64_
 	free(all->at);
 }
 
-static void need_index(const struct watch_stream *w)
-{
-	if (w->old)
-		die(EXIT_USAGE, "cannot watch: node '%s' is too old for --initial: upgrade it", w->node);
-}
-
 /* Returns the index of the cluster's next entry, at which a new watch starts.  The position of `w` is kept. */
 static uint64_t next_index(struct watch_stream *w)
 {
@@ -108,7 +102,6 @@ static uint64_t next_index(struct watch_stream *w)
 	w->index = 0;
 	if (!watch_stream_start(w, monotonic_ns() + c->timeout_ns))
 		command_no_answer(c);
-	need_index(w);
 	watch_stream_suspend(w);
 	next = w->index;
 	w->index = position;
@@ -122,7 +115,6 @@ void initial_keys(struct watch_stream *w, const char *prefix, initial_report *re
 	uint64_t end;
 	bool beyond = false;
 
-	need_index(w);
 	watch_stream_suspend(w);
 	while (add_page(&all, w->command, prefix))
 		;

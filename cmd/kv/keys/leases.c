@@ -100,7 +100,7 @@ static void require_page(const struct command *c, const struct kind *kind, const
 		return;
 	code = command_code(c, reply, text);
 	if (wire_reason_of(reply) == REASON_UNKNOWN_TYPE)
-		die(EXIT_USAGE, "cannot list the %s: node '%.*s' or its leader is older than version 0.7.0, or runs a --machine",
+		die(EXIT_USAGE, "cannot list the %s: node '%.*s' runs a --machine",
 		    kind->request, (int)reply->src.len, reply->src.p);
 	die(command_exit(code), "cannot list the %s: %s", kind->request, text);
 }

@@ -16,7 +16,7 @@ struct page {
 	const struct wire_line *answer;
 	struct wire_walk items;
 	struct wire_text last;          /* key */
-	bool more, has_sizes;
+	bool more;
 };
 
 static void ask_page(const struct command *c, struct pipeline *p, const char *prefix, struct wire_text after, bool deletes)
@@ -50,7 +50,7 @@ static struct page take_page(const struct command *c, const struct wire_line *re
 	struct wire_value more = data_member(c, answer, "more"), item, pair[2], last = { .kind = WIRE_ABSENT };
 	struct page page = { .answer = answer, .items = data_array(c, answer, "items"), .more = wire_true(&more) };
 
-	page.has_sizes = data_has_sizes(answer);
+	data_require_sizes(c, answer);
 	for (struct wire_walk walk = page.items; wire_walk_next(&walk, &item);)
 		last = item;
 	if (last.kind) {
@@ -62,23 +62,19 @@ static struct page take_page(const struct command *c, const struct wire_line *re
 	return page;
 }
 
-/* An older node sends the value instead of its size. */
-static void put_key_and_size(struct buf *out, const struct wire_value pair[2], bool has_size)
+static void put_key_and_size(struct buf *out, const struct wire_value pair[2])
 {
 	buf_puts(out, "{\"key\":");
 	value_write(out, &pair[0], true, true);
 	buf_puts(out, ",\"size\":");
-	if (has_size)
-		value_write(out, &pair[1], true, true);
-	else
-		buf_u64(out, pair[1].json.len);
+	value_write(out, &pair[1], true, true);
 	buf_putc(out, '}');
 }
 
-static void put_line(const struct command *c, struct buf *out, struct wire_text item, const struct wire_value pair[2], bool has_size)
+static void put_line(const struct command *c, struct buf *out, struct wire_text item, const struct wire_value pair[2])
 {
 	if (c->keys && c->json) {
-		put_key_and_size(out, pair, has_size);
+		put_key_and_size(out, pair);
 	} else if (c->keys) {
 		value_write(out, &pair[0], false, true);
 	} else if (c->json || c->sessions) {
@@ -107,7 +103,7 @@ static void print_page(const struct command *c, struct page *page)
 	while (wire_walk_next(&page->items, &item)) {
 		if (c->keys || (!c->json && !c->sessions))
 			take_item(c, page, item, pair);
-		put_line(c, &out, item.json, pair, page->has_sizes);
+		put_line(c, &out, item.json, pair);
 	}
 	visible_print(stdout, out.at, out.len);
 	buf_release(&out);
@@ -151,14 +147,14 @@ static void flush_block(struct block *b)
 	b->text.len = 0;
 }
 
-static void add_to_block(void *block, struct wire_text item, const struct wire_value pair[2], bool has_size)
+static void add_to_block(void *block, struct wire_text item, const struct wire_value pair[2])
 {
 	struct block *b = block;
 
 	if (b->deleter)
 		put_deletion(&b->text, b->text.len ? ',' : '[', pair[0].json);
 	else
-		put_line(b->command, &b->text, item, pair, has_size);
+		put_line(b->command, &b->text, item, pair);
 	if (b->text.len >= BLOCK_BYTES)
 		flush_block(b);
 }

@@ -10,7 +10,6 @@ enum { FIRST_PAGE_KEYS = 50, PAGE_BYTES = 256 << 10, ALL_PAGES_BYTES = 2 << 20 }
 struct item {
 	struct wire_text pair;
 	struct wire_value half[2];
-	bool has_size;
 };
 
 struct page {
@@ -56,7 +55,7 @@ static void send_for(struct merge *m, struct stream *s, struct request r)
 	pipeline_send(m->pipeline, r);
 }
 
-static bool parse_items(struct page *page, bool has_sizes)
+static bool parse_items(struct page *page)
 {
 	struct wire_walk walk;
 
@@ -68,7 +67,6 @@ static bool parse_items(struct page *page, bool has_sizes)
 
 		MUST_RESERVE(page->item, page->room, page->count + 1);
 		item = &page->item[page->count++];
-		item->has_size = has_sizes;
 		if (wire_walk_tuple(&walk, &item->pair, item->half, 2) != 2)
 			return false;
 	}
@@ -96,10 +94,11 @@ static void receive_page(struct merge *m, struct stream *s, const struct wire_li
 	struct page *page = &s->next;
 	struct wire_value field[2];
 
+	data_require_sizes(m->command, reply);
 	wire_line_body(WIRE_NAMES("items", "more"), reply, field);
 	set_text(&page->text, field[0].json);
 	s->has_more = wire_true(&field[1]);
-	if (!field[0].kind || !parse_items(page, data_has_sizes(reply)) || (s->has_more && !page->count))
+	if (!field[0].kind || !parse_items(page) || (s->has_more && !page->count))
 		command_strange(m->command, reply);
 	if (!page->count) {
 		s->state = NEXT_NONE;
@@ -251,7 +250,7 @@ static bool run_pass(struct merge *m, merge_visit *visit, void *context)
 
 	open_streams(m);
 	while ((item = pop_least(m))) {
-		visit(context, item->pair, item->half, item->has_size);
+		visit(context, item->pair, item->half);
 		set_text(&m->last, item->half[0].json);
 		m->deadline_ns = 0;
 	}

@@ -12,8 +12,8 @@
 
 #include "cmd/kv/command/shards.h"
 
-/* `pair` is [KEY,VALUE], or with `has_size` [KEY,SIZE].  All are valid during the call. */
-typedef void merge_visit(void *context, struct wire_text pair, const struct wire_value key_and_value[2], bool has_size);
+/* `pair` is [KEY,VALUE], or with --keys [KEY,SIZE].  All are valid during the call. */
+typedef void merge_visit(void *context, struct wire_text pair, const struct wire_value key_and_value[2]);
 
 /* Returns false, without any visit, if the server is not a shard router.  Exits if keys are unavailable for the time of -t. */
 [[nodiscard]]

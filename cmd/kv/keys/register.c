@@ -41,7 +41,7 @@ static const struct wire_line *call_at_most_once(struct command *c, struct reque
 
 void command_change(struct command *c)
 {
-	struct request r = { .type = "change", .unicast = true, .unrepeatable = c->operands == 3 };
+	struct request r = { .type = "change", .unicast = true };
 
 	if (c->operands == 2)
 		die_usage("change: TO is missing");

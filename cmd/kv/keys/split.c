@@ -118,8 +118,6 @@ static void locate(struct split *s)
 	reply = pipeline_receive(s->pipeline);
 	if (reply && client_is(reply, "shards_ok"))
 		assign_owners(s, reply);
-	else if (reply && client_is_error(reply, WIRE_NOT_SUPPORTED))
-		fail(s, EXIT_NO, "the router is too old to locate the keys: upgrade and restart it");
 	else
 		fail_with_reply(s, reply);
 }

@@ -110,8 +110,6 @@ void command_wait_for(struct command *c)
 		die_usage("--since '%s': must be an index, as printed by 'get --index'", c->since);
 	if (!watch_stream_start(&w, deadline_ns))
 		die_too_late(c, &w);
-	if (w.old)
-		die(EXIT_USAGE, "cannot wait for '%s': node '%s' is too old for this: upgrade it", c->about, w.node);
 	watch_stream_suspend(&w);
 	/* The watch starts at the cluster's next entry. */
 	if (c->since && since >= w.index)

@@ -24,7 +24,7 @@ static const uint64_t STOP_NS = 5 * MS_NS, OTHERS_NS = 100 * MS_NS;
 void watch_stream_init(struct watch_stream *w, struct command *c, uint64_t from)
 {
 	*w = (struct watch_stream){ .command = c, .reader = -1, .index = from };
-	w->retry = (struct retry){ .clock = monotonic_ns, .pause_ns = PAUSE_NS, .pause_max_ns = PAUSE_NS };
+	w->retry = (struct retry){ .clock = monotonic_ns, .patience_ns = PATIENCE_NS, .pause_ns = PAUSE_NS, .pause_max_ns = PAUSE_NS };
 }
 
 void watch_stream_release(struct watch_stream *w)
@@ -45,7 +45,6 @@ static uint64_t send_request(struct watch_stream *w, struct request *r, uint64_t
 {
 	msg_id = client_send(&w->command->client, r, msg_id, earlier(deadline_ns, monotonic_ns() + PATIENCE_NS));
 	buf_release(&r->members);
-	w->retry.patience_ns = w->old ? w->command->timeout_ns : PATIENCE_NS;
 	retry_start(&w->retry);
 	return msg_id;
 }
@@ -111,32 +110,6 @@ static void check_cluster(struct watch_stream *w, const struct wire_line *answer
 		    w->command->name, (int)answer->src.len, answer->src.p);
 }
 
-/* --- Nodes of release 0.1.0 --- */
-
-static void check_alive(struct watch_stream *w, const struct wire_line *status)
-{
-	struct wire_value field = client_field(status, "counters");
-	uint64_t lines;
-
-	if (field.kind != WIRE_OTHER || *field.json.p != '{' ||
-	    !client_number(&(struct wire_line){ .body = field.json }, "lines", &lines))
-		return;
-	if (lines < w->lines)
-		die(EXIT_SYSTEM, "cannot continue to %s: '%s' was restarted: events may be missing",
-		    w->command->name, w->node);
-	w->lines = lines;
-}
-
-/* why: the reason that the connection was lost, or nullptr if the node is silent. */
-[[noreturn]]
-static void die_of_old(const struct watch_stream *w, const char *why)
-{
-	if (why)
-		die(EXIT_SYSTEM, "cannot continue to %s: %s: events may be missing", w->command->name, why);
-	die(EXIT_SYSTEM, "cannot continue to %s: no reply from '%s' within %s: events may be missing",
-	    w->command->name, w->node, w->command->timeout);
-}
-
 /* --- Starting a watch --- */
 
 enum start_result { STARTED, REFUSED, NO_REPLY };
@@ -164,21 +137,16 @@ static enum start_result handle_start(struct watch_stream *w, const struct wire_
 	if (!client_is(answer, "watch_ok"))
 		return handle_refusal(w, answer);
 	check_cluster(w, answer);
-	w->old = !client_number(answer, "index", &index);
-	if (w->old && w->index)
-		return REFUSED;
-	if (!w->old && !w->index)
+	if (!client_number(answer, "index", &index))
+		command_strange(w->command, answer);
+	if (!w->index)
 		w->index = index;
 	w->start = w->index;
 	memcpy(w->node, answer->src.p, answer->src.len);
 	w->node[answer->src.len] = '\0';
-	w->lines = w->bytes = w->refusals = 0;
+	w->bytes = w->refusals = 0;
 	w->since_ns = w->forgotten = 0;
-	/* An old node is asked for its status immediately, so that a restart is noticed. */
-	if (w->old)
-		retry_rest(&w->retry, 0);
-	else
-		schedule_renewal(w);
+	schedule_renewal(w);
 	return STARTED;
 }
 
@@ -217,7 +185,6 @@ static enum start_result start_at(struct watch_stream *w, const char *to, uint64
 	int rc = 0;
 
 	w->id = 0;
-	w->old = false;
 	w->start = w->index;
 	w->events = w->delivered;
 	for (unsigned i = 0; !rc && i <= w->repeats && monotonic_ns() < deadline_ns; i++) {
@@ -280,7 +247,7 @@ static void die_refused(const struct watch_stream *w)
 	if (w->forgotten)
 		die(EXIT_SYSTEM, "cannot %s from index %ju: the oldest available index is %ju", w->command->name,
 		    (uintmax_t)w->index, (uintmax_t)w->forgotten);
-	die(EXIT_SYSTEM, "cannot %s from index %ju: the nodes are too old for this: upgrade them", w->command->name,
+	die(EXIT_SYSTEM, "cannot %s from index %ju: the nodes refuse it", w->command->name,
 	    (uintmax_t)w->index);
 }
 
@@ -339,7 +306,7 @@ bool watch_stream_stop_at_present(struct watch_stream *w)
 	uint64_t deadline_ns = monotonic_ns() + w->command->timeout_ns;
 	struct watch_stream *probe;
 
-	if (!w->command->addresses || w->old)
+	if (!w->command->addresses)
 		return false;
 	probe = must_malloc(sizeof(*probe));
 	watch_stream_init(probe, shards_open_command(w->command, w->command->to), 0);
@@ -384,8 +351,7 @@ static bool handle_event(struct watch_stream *w, const struct wire_line *line, s
 	if (has_number && number <= w->events)
 		return false;   /* already delivered, so a gap among these events does not matter */
 	w->events++;
-	if (!w->old && (!has_number || number != w->events || event->index < w->index ||
-			(wire_u64(&field[6], &start) && start != w->start))) {
+	if (!has_number || number != w->events || event->index < w->index || (wire_u64(&field[6], &start) && start != w->start)) {
 		w->id = 0;      /* a new watch resumes */
 		return false;
 	}
@@ -457,21 +423,9 @@ static bool handle_line(struct watch_stream *w, const struct wire_line *line, st
 	}
 	if (client_is(line, "event"))
 		return handle_event(w, line, event);
-	if (w->old && client_is(line, "status_ok")) {
-		check_alive(w, line);
-		retry_rest(&w->retry, monotonic_ns() + RENEW_NS);
-	} else if (client_is_reply(line, w->id)) {
+	if (client_is_reply(line, w->id))
 		handle_renewal(w, line);
-	}
 	return false;
-}
-
-static void renew(struct watch_stream *w)
-{
-	if (!w->old)
-		request_watch(w, w->node, UINT64_MAX);
-	else if (!send_request(w, &(struct request){ .type = "status", .to = w->node }, 0, UINT64_MAX))
-		die_of_old(w, w->command->client.why);
 }
 
 /* Delivers the next event from the reorder buffer, if it is there. */
@@ -496,7 +450,7 @@ bool watch_stream_next(struct watch_stream *w, struct watch_event *event, uint64
 		if (deliver_early(w, event))
 			return true;
 		if (w->id && !is_waiting(w) && (w->bytes >= PIECE_BYTES || monotonic_ns() >= w->retry.due_ns))
-			renew(w);
+			request_watch(w, w->node, UINT64_MAX);
 		rc = w->id ? receive(w, &line, deadline_ns) : 0;
 		if (rc == 1 && handle_line(w, &line, event))
 			return true;
@@ -504,8 +458,6 @@ bool watch_stream_next(struct watch_stream *w, struct watch_event *event, uint64
 			return false;
 		if (rc == 1 || (rc == 0 && !is_waiting(w)))
 			continue;
-		if (w->old)
-			die_of_old(w, rc ? w->command->client.why : nullptr);
 		link_close(&w->command->client.link);
 		w->id = 0;
 	}

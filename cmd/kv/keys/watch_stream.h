@@ -6,8 +6,6 @@
  * last event, at any node.  Events are numbered, so that a lost line is noticed.  The numbers count from the index at
  * which the watch started.  Each renewal names that same index, so a node that has forgotten the watch gives the same
  * events the same numbers.
- *
- * Nodes of release 0.1.0 cannot resume a watch.  With them, the process exits with an error if events may be missing.
  */
 #ifndef KV_WATCH_STREAM_H
 #define KV_WATCH_STREAM_H
@@ -20,7 +18,7 @@ struct watch_event {
 	uint64_t index;
 	struct wire_value key;
 	struct wire_value value;        /* absent: the key was deleted */
-	struct wire_value before;       /* absent: a new key, or a node of release 0.1.0 */
+	struct wire_value before;       /* absent: a new key */
 };
 
 struct watch_stream {
@@ -42,8 +40,6 @@ struct watch_stream {
 	struct retry retry;             /* of its renewals */
 	unsigned refusals;              /* of its last renewals, by a busy node */
 	size_t bytes;                   /* of events since the last renewal */
-	bool old;                       /* its node is of release 0.1.0 */
-	uint64_t lines;                 /* that node's count of lines, to detect a restart */
 
 	/* Lines can be reordered.  An early event waits here, indexed by its number. */
 	struct buf early[WATCH_EARLY_MAX], current;

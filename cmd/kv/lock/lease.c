@@ -232,29 +232,14 @@ static void take_answer(struct lease *l, const struct command *c, const struct w
 		watch(l);
 }
 
-/* Under a client's rights, the store has a private name for the lease.  It keeps the random end of our name. */
-static bool names_lease(const struct wire_value *holder, const struct lease *l)
-{
-	const char *random = strrchr(l->name, '.');
-	char name[LEASE_NAME_BYTES_MAX + 1];
-
-	if (!wire_string(holder, name, LEASE_NAME_BYTES_MAX))
-		return false;
-	return !strcmp(name, l->name) || (*name == '@' && random && strstr(name, random));
-}
-
-/*
- * Handles the event that grants the lock, or the error that the node's history does not reach back far enough.  A node
- * of release 0.1.0 reports every change, so the value is checked.
- */
+/* Handles the event that grants the lock, or the error that the node's history does not reach back far enough. */
 static void take_watched(struct lease *l, const struct wire_line *line)
 {
-	struct wire_value field[2];
+	struct wire_value index = client_field(line, "index");
 
-	wire_body(WIRE_NAMES("index", "value"), line->body, field);
-	if (client_is(line, "event") && names_lease(&field[1], l))
-		take_token(l, &field[0]);
-	else if (client_is(line, "error") && wire_u64(&field[0], &l->from))
+	if (client_is(line, "event"))
+		take_token(l, &index);
+	else if (client_is(line, "error") && wire_u64(&index, &l->from))
 		l->retry.due_ns = 0;
 }
 

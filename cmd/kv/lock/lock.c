@@ -17,9 +17,9 @@
 
 /* Prints the error and exits. */
 [[noreturn]]
-static void refuse(const struct command *c, uint64_t code, enum wire_reason reason, const char *text)
+static void refuse(const struct command *c, uint64_t code, const char *text)
 {
-	warn("cannot %s '%s': %s%s", c->name, c->about, text, reason == REASON_UNKNOWN_TYPE ? ": upgrade all nodes first" : "");
+	warn("cannot %s '%s': %s", c->name, c->about, text);
 	finish(command_exit(code));
 }
 
@@ -30,7 +30,7 @@ static void ask(struct command *c, struct request *r)
 	uint64_t id;
 
 	if (!client_is_ok(answer, r->type))
-		refuse(c, command_code(c, answer, text), wire_reason_of(answer), text);
+		refuse(c, command_code(c, answer, text), text);
 	if (c->index && client_number(answer, "index", &id))
 		printf("%ju\n", (uintmax_t)id);
 }
@@ -114,7 +114,7 @@ static bool release(struct holding *h)
 	char ttl[DURATION_BYTES];
 	bool forgotten, confirmed;
 
-	/* A name that a user has chosen may be that of another holder's lease by now, and older nodes ignore the id. */
+	/* A name that a user has chosen may be that of another holder's lease by now, and a store below version 3 ignores the id. */
 	if (!l->lock && (!l->id || !is_in_time(l)))
 		return false;
 	lease_put_name(&r, l->name, l->id);
@@ -248,7 +248,7 @@ static void prepare(struct holding *h)
 	h->held_ns = UINT64_MAX;
 	if (l->state == LEASE_REFUSED && l->code != WIRE_PRECONDITION) {
 		release(h);
-		refuse(h->c, refused.code, refused.reason, refused.text);
+		refuse(h->c, refused.code, refused.text);
 	}
 	if (replied && !*h->min_hold.blocker)
 		return;
@@ -284,7 +284,7 @@ static void acquire(struct holding *h)
 			continue;
 		}
 		if (l->state == LEASE_REFUSED && l->code != WIRE_NO_KEY && l->code != WIRE_PRECONDITION)
-			refuse(h->c, l->code, l->reason, l->text);
+			refuse(h->c, l->code, l->text);
 		check_slow_replies(h);
 		if (l->state == LEASE_REFUSED)
 			begin(h);       /* it has ended, perhaps while kv was stopped: join the queue again */

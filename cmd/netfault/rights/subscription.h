@@ -5,8 +5,8 @@
  * 1 MiB between two renewals of a watch, and kv-redis renews by the bytes that it receives.  Two measures close that gap:
  *
  * - The request gets the field `channels`, so that a node skips the changes without a message for this client.
- * - The guard renews the watch itself after it has removed many bytes.  That happens with nodes up to 0.5.0, which ignore
- *   the field, with changes that mix the channels of several clients, and with more rules than fit into the field.
+ * - The guard renews the watch itself after it has removed many bytes.  That happens with changes that mix the channels
+ *   of several clients, and with more rules than fit into the field.
  *
  * Invariant: the guard renews only while the client has received less than a node would send without a renewal.
  */
