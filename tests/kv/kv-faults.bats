@@ -209,7 +209,7 @@ no_key='{"type":"error","code":20,"text":"key does not exist"}'
 
 @test "watch keeps its watch when a busy node refuses a renewal, and starts a new one after another error" {
 	ok='{"type":"watch_ok","index":3,"events":0,"start":3}'
-	busy='{"type":"error","code":11,"text":"too many requests are pending on this node: the limits are 1 requests and 1 MiB"}'
+	busy='{"type":"error","code":11,"text":"too many requests are pending on this node: the limits are 1 requests and 1 MiB","reason":"busy"}'
 	serve s "$ok" "$busy" 'also {"type":"event","watch":%id,"index":3,"key":"k","value":1,"number":1,"start":3}' \
 		'{"type":"error","code":11,"text":"the watch was canceled"}' \
 		"$ok" 'also {"type":"event","watch":%id,"index":4,"key":"k","value":2,"number":2,"start":3}'

@@ -33,8 +33,10 @@ refuse() {
 	assert_output --partial "reworded; run 'kv --to GROUP lock ...'"
 }
 
-@test "a reason outranks the text" {
-	refuse '"code":10,"text":"no such request","reason":"of_a_later_release"'
-	run -2 kv -t 60s -s unix:s lock a -- true
-	assert_output "kv: cannot lock 'a': no such request"
+@test "an error without a known reason gets no advice, whatever its text" {
+	for field in '' ',"reason":"of_a_later_release"'; do
+		refuse '"code":10,"text":"select a node with --to"'"$field"
+		run -2 kv -t 60s -s unix:s lock a -- true
+		assert_output "kv: cannot lock 'a': select a node with --to"
+	done
 }

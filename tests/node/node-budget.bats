@@ -388,7 +388,7 @@ budget() {
 	simulated <<-'END'
 		refuse_once() {
 			client=$(head -n 1 | cut -d '"' -f 4)
-			echo '{"src":"n1","dest":"'$client'","body":{"type":"error","in_reply_to":1,"code":11,"text":"out of memory: full"}}'
+			echo '{"src":"n1","dest":"'$client'","body":{"type":"error","in_reply_to":1,"code":11,"text":"out of memory: full","reason":"memory_full"}}'
 			sleep 5
 		}
 		mkfifo replies

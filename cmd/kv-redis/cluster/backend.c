@@ -74,7 +74,10 @@ void backend_describe(struct backend *b, enum backend_outcome outcome, char erro
 /* True for an error 11 that lasts until an operator acts. */
 static bool is_lasting_refusal(const struct wire_line *reply)
 {
-	return client_is_error(reply, WIRE_UNAVAILABLE) && (wire_reason_is_full(wire_reason_of(reply)) || wire_lacking_version(reply));
+	enum wire_reason reason = wire_reason_of(reply);
+	bool lacks_version = reason == REASON_NODE_OUTDATED || reason == REASON_VERSION_UNKNOWN;
+
+	return client_is_error(reply, WIRE_UNAVAILABLE) && (wire_reason_is_full(reason) || lacks_version);
 }
 
 /* A session's reply is lost.  Retries would get the same error. */

@@ -1,8 +1,7 @@
 /*
  * reason: the field `reason` of an error reply, which names the cause for programs.  faultline-protocol(7) lists the names.
  *
- * Programs branch on the code and the reason, never on the text.  Releases up to 0.6.0 send no reason, so this module, and no
- * other, recognizes their texts.
+ * Programs branch on the code and the reason, never on the text.
  */
 #ifndef JSON_REASON_H
 #define JSON_REASON_H
@@ -19,7 +18,7 @@ enum wire_reason {
 	REASONS,
 };
 
-/* Clients up to 0.6.0 match these parts of the texts too, so the nodes keep them. */
+/* Parts of the texts.  Sessions store WIRE_KEY_IS_LOCK without a reason, which a node adds when it replies. */
 #define WIRE_DISK_FULL "disk full: "
 #define WIRE_MEMORY_FULL "out of memory: "
 #define WIRE_STARTING "starting: "
@@ -40,10 +39,8 @@ struct wire_line;
 /* Not for REASON_NONE. */
 const char *wire_reason_name(enum wire_reason);
 
-/* These accept any message, and read only its type and its body. */
+/* Accepts any message, and reads only its type and its body. */
 enum wire_reason wire_reason_of(const struct wire_line *);
-/* Returns the version of the store that some node lacks for the refused request, or 0 if that is not the cause. */
-uint64_t wire_lacking_version(const struct wire_line *);
 
 static inline bool wire_reason_is_full(enum wire_reason reason)
 {
