@@ -12,6 +12,7 @@ check() { python3 -B "$BATS_TEST_DIRNAME/log_cases.py" "$@" 3>&-; }
 	check cluster_serves raft-node
 }
 
+# bats test_tags=long
 @test "netfault queues 4 MiB of whole lines, drops the rest, and reports their number" {
 	check drops_and_counts
 }
@@ -38,6 +39,7 @@ check() { python3 -B "$BATS_TEST_DIRNAME/log_cases.py" "$@" 3>&-; }
 	check virtual_time_waits netfault --virtual --seed 1
 }
 
+# bats test_tags=long
 @test "a server under simtime waits for a stalled log, and loses no line" {
 	check virtual_time_waits simtime -- netfault --seed 1
 }

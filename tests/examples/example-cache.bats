@@ -149,6 +149,7 @@ look_on() {
 	jq -r 'select(.key) | "\(.key)\t\(.node)"' report | diff owners -
 }
 
+# bats test_tags=long
 @test "hot tells what is asked for most, and whose it is" {
 	local servers
 	servers=$(cache start)

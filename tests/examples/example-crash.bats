@@ -74,6 +74,7 @@ needs_majority() {
 	assert_output 'cache: cannot write to standard output: No space left on device'
 }
 
+# bats test_tags=long
 @test "database: status covers all groups while a node is down, and a full start ends the crash" {
 	start database
 	crash meta/n1
@@ -89,6 +90,7 @@ needs_majority() {
 	assert_down b/n1 b/n2 b/n3
 }
 
+# bats test_tags=long
 @test "filestore: a crashed host gets no copies until its restart, and a lost directory is down" {
 	start filestore
 	crash east1

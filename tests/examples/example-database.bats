@@ -323,6 +323,7 @@ $second"
 	flock -n "$DIR/groups/a/pid" true
 }
 
+# bats test_tags=long
 @test "a move of locks or leased keys is refused before the ring changes" {
 	start_own
 	key=$(key_of a) ring=$(kv --to meta get --index ring)
@@ -343,6 +344,7 @@ $second"
 	faultline database remove a
 }
 
+# bats test_tags=long
 @test "keys keep their timers in a move, and in a cancelled move" {
 	start_own
 	tag="{$(key_of a)}" hour=3600000 start=$(uptime_ms)
@@ -441,6 +443,7 @@ $second"
 	assert_equal "$(faultline database list)" ''
 }
 
+# bats test_tags=long
 @test "start recovers from a stuck move: it cancels one that cannot finish, and leaves a late lock to its holder" {
 	start_own
 	put_small_keys

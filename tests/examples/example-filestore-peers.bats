@@ -164,6 +164,7 @@ by_ssh() {
 	forget file
 }
 
+# bats test_tags=long
 @test "gc keeps the chunks of a put that commits between any two of its reads" {
 	local read put gc
 	for read in $(scaled '1 2 3' 2); do
@@ -241,6 +242,7 @@ by_ssh() {
 	filestore remove far:slow
 }
 
+# bats test_tags=long
 @test "gc keeps a surplus copy while the required copies are damaged" {
 	local chunk copy host
 	echo precious | filestore put - file

@@ -6,6 +6,7 @@
 # shellcheck disable=SC2154 # filestore.bash sets quarter
 load filestore.bash
 
+# bats test_tags=long
 @test "names may have any characters; files are empty, one chunk long, and from standard input" {
 	local name
 	head -c $((4 * quarter)) big >one

@@ -199,6 +199,7 @@ summarize() {
 	assert_output '[11,["error"]]'
 }
 
+# bats test_tags=long
 @test "the step limit covers large values, costly functions and compilation, and ends them before the CPU limit" {
 	local large="printf('%.*c', 4000000, 'a')" chain
 	chain=$(seq 20000 | awk '{ printf ", c%d AS (SELECT * FROM c%d)", $1, $1 - 1 }')

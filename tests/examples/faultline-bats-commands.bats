@@ -16,6 +16,7 @@ teardown() {
 	suites_teardown
 }
 
+# bats test_tags=long
 @test "a state machine's script is found in each form of command" {
 	printf '#!/bin/sh\nwhile read -r line; do echo "${1:-7}"; done\n' | tee seven.sh 'my seven.sh' >n1.sh
 	chmod +x ./*.sh
@@ -49,6 +50,7 @@ teardown() {
 	grep while seven.sh
 }
 
+# bats test_tags=long
 @test "nodes read the suite's files and their neighbours, and change none of them" {
 	mkdir bin data
 	for name in ready requests state state.txt conf moved argument included data/log data/log.1 app.{db,db-wal,pid} n{1,2}.conf; do echo "my $name" >"$name"; done

@@ -41,6 +41,7 @@ partition_suite() {
 	assert_heading 'the history is not linearizable'
 }
 
+# bats test_tags=long
 @test "a final read is not mistaken for the load's first request when the faults are dated" {
 	suite dated <<-'.'
 	FAULTLINE_STRICT=1
@@ -61,6 +62,7 @@ partition_suite() {
 	assert_line --regexp '^# faultline: [0-9]+ operations succeeded: [0-9]{2,} before'
 }
 
+# bats test_tags=long
 @test "cluster_simulate runs lockstep nodes under simtime for stalls, and counts the stalls" {
 	suite stalls <<-'.'
 	@ test "stalls" {
@@ -141,6 +143,7 @@ partition_suite() {
 	assert_output '["n2"]'
 }
 
+# bats test_tags=long
 @test "a simulation and a search print their accounts and warnings" {
 	suite simulated <<-'.'
 	@ test "both" {

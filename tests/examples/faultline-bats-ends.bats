@@ -112,6 +112,7 @@ assert_torn_down() {
 	[ ! -e teardown ]
 }
 
+# bats test_tags=long
 @test "a failure replaces only the files of the earlier one that the user has not changed" {
 	local kept=faultline-failures/again/1-fails
 	suite again <<-'.'

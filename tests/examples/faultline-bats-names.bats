@@ -67,6 +67,7 @@ public_functions() {
 
 programs='cd sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault spacetime'
 
+# bats test_tags=long
 @test "a suite's functions may have the names of the library's functions and of programs" {
 	for name in $(public_functions) $programs; do
 		echo "$name() { echo '$name of the suite' >&2; return 1; }"
@@ -109,6 +110,7 @@ programs='cd sleep sed grep tail awk jq diff cmp seq kv kvload lincheck netfault
 	assert_all_passed
 }
 
+# bats test_tags=long
 @test "a second load keeps the cluster, its load, the proxies and the suite's functions" {
 	suite twice <<-'.'
 	teardown() { load faultline; }

@@ -62,6 +62,7 @@ teardown() {
 	grep -q 'the last write: write [^<]* 777' "${page%/*}/picture.svg"
 }
 
+# bats test_tags=long
 @test "if nodes have applied different numbers of entries, the page finds a key that differs" {
 	suite lags <<-'.'
 	@ test "lags" {
@@ -118,6 +119,7 @@ teardown() {
 	run -1 grep -e '<script' -e '<b>' "$page"
 }
 
+# bats test_tags=long
 @test "a hub, a proxy, a proxy with a cluster and a crash test each name one page" {
 	local body
 	for body in 'hub_start' 'proxy_start web localhost:1' 'cluster_start 1 raft-node; proxy_start db "$FAULTLINE_SERVER"' \

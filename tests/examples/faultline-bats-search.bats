@@ -35,6 +35,7 @@ repeat_without_bats() {
 	assert_all_passed
 }
 
+# bats test_tags=long
 @test "a search fails if the run ends before the final reads, for the test's own judge, and for gaps under --strict" {
 	suite bad <<-'.'
 	@ test "cut" {

@@ -155,6 +155,7 @@ ordinary_store() {
 	assert_nothing_left
 }
 
+# bats test_tags=long
 @test "nodes that differ, that do not answer, that end, and that do not begin: each is told" {
 	store >my-node
 	store 5 >mute

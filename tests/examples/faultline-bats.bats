@@ -329,6 +329,7 @@ examples() {
 	assert_nothing_left
 }
 
+# bats test_tags=long
 @test "a node that ends of itself fails the test that did not expect it" {
 	suite deaths <<-'.'
 	@ test "unseen" {

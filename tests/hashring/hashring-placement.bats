@@ -223,6 +223,7 @@ summary_of_diff() {
 	hashring -a slots --numbered -n "$(fleet 60)" --stats k | jq -s -e '.[-1].placement_max_over_mean <= 1.001'
 }
 
+# bats test_tags=long
 @test "no algorithm leaves a node without keys, or sends one to a node without weight" {
 	seq -f user:%g 20000 >keys
 	for algorithm in $(algorithms); do

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # faultline-host: a host that was down while the others were replaced.
-# bats file_tags=tool:faultline-host,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:faultline-host,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE faultline-certs faultline-host kv netfault
 # shellcheck disable=SC2154  # eventually.bash sets patience
 

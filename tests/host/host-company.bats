@@ -54,6 +54,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	serves "$clients_port" 0 host
 }
 
+# bats test_tags=long
 @test "a DNS or URI name identifies a client without a common name, for rules and revocations" {
 	local long spiffe=spiffe://example.org/ns/production/sa/shop-with-a-name-that-is-rather-long
 	long=$(printf 'label%s.' {1..12})example
@@ -137,6 +138,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	serves "$clients_port" 1 bob
 }
 
+# bats test_tags=long
 @test "a renewal keeps a list in force while its authority moves into or out of the file" {
 	make_company n1
 	for name in bob eve; do add_client $name clients-ca /CN=$name; done
@@ -153,6 +155,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	serves "$clients_port" 0 bob eve
 }
 
+# bats test_tags=long
 @test "a renewal applies new revocations and keeps the former ones until a reload" {
 	make_company n1
 	for name in bob eve line; do add_client $name clients-ca /CN=$name; done
@@ -244,6 +247,7 @@ renew_with() {
 	renew_with 1 clients-ca twin
 }
 
+# bats test_tags=long
 @test "a reload closes the connections whose former anchor is revoked, or lies below a revoked intermediate" {
 	make_company n1
 	add_client bob clients-ca /CN=bob
@@ -334,6 +338,7 @@ der_entry() {
 	has_logged n1 "'n1/tls/ca.crt' lacks 1 of its former revocations"
 }
 
+# bats test_tags=long
 @test "kv health compares revocation lists" {
 	make_company n1 n2
 	add_client bob clients-ca /CN=bob
@@ -382,6 +387,7 @@ der_entry() {
 }
 
 # The watched file shows when the host has had its chance to read the others.
+# bats test_tags=long
 @test "the files of faultline-certs change only on a reload, even if the clients' authority has expired" {
 	make_company n1
 	issue clients-ca root /CN=clients-ca "$is_authority" -startdate 20200101000000Z -enddate 20200102000000Z
@@ -421,6 +427,7 @@ der_entry() {
 	eventually shows n1 /readyz '^ok'
 }
 
+# bats test_tags=long
 @test "connect ignores the case of a host's name, and refuses another name and a revoked host" {
 	make_company n1
 	issue n1 hosts-ca /O=company "$(for_host N1)"
@@ -443,6 +450,7 @@ der_entry() {
 	assert_output --partial 'the certificate is revoked'
 }
 
+# bats test_tags=long
 @test "connect accepts a host under an IP address or a wildcard of its certificate, and ignores the clients' list" {
 	make_company n1
 	issue n1 hosts-ca /O=company "$(for_host n1),IP:10.1.2.3,DNS:*.KV"

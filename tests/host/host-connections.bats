@@ -52,6 +52,7 @@ leak() {
 	eventually shows n1 /metrics '^faultline_client_connections_refused_total\{id="n1",client="billing"\} 0$'
 }
 
+# bats test_tags=long
 @test "a client that leaks connections loses its newest ones to other clients" {
 	leak "$clients_port"
 }

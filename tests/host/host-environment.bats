@@ -16,6 +16,7 @@ share_directory() {
 	cp n2/certs/own.pem shared/certs/own-n2.pem
 }
 
+# bats test_tags=long
 @test "two hosts run from one directory, with their names in the environment" {
 	share_directory
 	for name in n1 n2; do

@@ -70,6 +70,7 @@ is_low() { [ "$(on_host n1 status | jq .memory_low)" = "$1" ]; }
 	assert_pool 5 open late alice "$redis_port" 5
 }
 
+# bats test_tags=long
 @test "connections leave the node's reserve free, and are refused before writes" {
 	start_limited
 	start_pool
@@ -79,6 +80,7 @@ is_low() { [ "$(on_host n1 status | jq .memory_low)" = "$1" ]; }
 	on_host n1 put k v
 }
 
+# bats test_tags=long
 @test "under a small limit, connections leave room for the buffers that clients always get" {
 	limit=$((64 << 20)) start_limited
 	start_pool
@@ -109,6 +111,7 @@ is_low() { [ "$(on_host n1 status | jq .memory_low)" = "$1" ]; }
 	eventually pool_is 6 closed half-open
 }
 
+# bats test_tags=long
 @test "without headroom, netfault closes the connections whose input waits in the kernel" {
 	start_limited
 	start_pool
@@ -141,12 +144,14 @@ serves_as_usual() {
 	on_host n1 put k v
 }
 
+# bats test_tags=long
 @test "a host serves as usual beside a program that uses most of a large cgroup" {
 	limit=$((8 << 30)) start_limited
 	use 8000
 	serves_as_usual
 }
 
+# bats test_tags=long
 @test "a host serves as usual with a budget far above its limit" {
 	start_limited 'option --memory=4G'
 	serves_as_usual
@@ -159,6 +164,7 @@ serves_as_usual() {
 	assert_output --partial claim::
 }
 
+# bats test_tags=long
 @test "a host without a memory limit refuses nothing" {
 	limit=max start_limited
 	start_pool
@@ -210,6 +216,7 @@ runs_requests() {
 	patience=1 run ! as_client bob get k
 }
 
+# bats test_tags=long
 @test "without headroom, large Redis commands get OOM and change nothing, and small ones work" {
 	redis_case large_commands
 }

@@ -49,6 +49,7 @@ served_serial() {
 	openssl s_client -connect "$(address_of n1):$1" -cert alice/certs/own.pem </dev/null 2>/dev/null | openssl x509 -noout -serial
 }
 
+# bats test_tags=long
 @test "a reload, also with a renewed certificate, closes no connection of a client or peer" {
 	local losses name
 	make_cluster n1 n2 n3
@@ -181,6 +182,7 @@ served_serial() {
 	assert_equal "$(kv -s unix:by-hand -t "${patience}s" --to n2 get a)" 1
 }
 
+# bats test_tags=long
 @test "with certificates, the private socket to-NAME leads to that host while it is reachable" {
 	make_cluster n1 n2
 	mkdir -p n2/run

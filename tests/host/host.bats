@@ -179,6 +179,7 @@ nothing_runs() { ! running; }
 	done
 }
 
+# bats test_tags=long
 @test "a renewal copies only certificates, and keeps the settings and the order of the hosts" {
 	faultline-certs host n1=10.0.0.1 n2=10.0.0.2
 	faultline-certs client alice

@@ -92,6 +92,7 @@ has_one_holder() {
 }
 
 # Without the fourth client, the run ends after about 19 seconds.
+# bats test_tags=long
 @test "hosts-lock fails a run in which the lock stays taken" {
 	run -1 faultline hosts-lock sentinel --seeds 1 --shrink 0s --calm 1ms --until 25s \
 		--client 'c4=until redis-cli -h n1 set lock forever nx | grep -q OK; do sleep 0.1; done'

@@ -75,6 +75,7 @@ press() {
 	assert_exit 4
 }
 
+# bats test_tags=long
 @test "lock: descendants that keep forking into new sessions are killed when the lease is released" {
 	cat >hop <<-'END'
 		[ ! -e hop ] || exec setsid --fork sh hop

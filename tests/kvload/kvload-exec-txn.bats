@@ -36,6 +36,7 @@ statuses() {
 	done | paste -sd ' '
 }
 
+# bats test_tags=long
 @test "a correct adapter passes all five levels, with and without --stay" {
 	for stay in --stay --keys=3; do
 		load_with './store none' "$stay" --clients 4 --think 5ms --ops "$(scaled 100 60)"

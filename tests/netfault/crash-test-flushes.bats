@@ -35,6 +35,7 @@ logs=(--setup ': >log' --check '! grep -avxFf log "$FAULTLINE_STDOUT"' --)
 	assert_line --partial 'remedy  a flush covers only'
 }
 
+# bats test_tags=long
 @test "the flush of another file does not end a large write" {
 	python_program <<-'.'
 		fd = os.open("f", os.O_WRONLY)
@@ -45,6 +46,7 @@ logs=(--setup ': >log' --check '! grep -avxFf log "$FAULTLINE_STDOUT"' --)
 	run -1 crash_test --setup ': >f' --check '[ $FAULTLINE_EXITED = 0 ] || [ $(wc -c <f) = 9000000 ]' -- "${program[@]}"
 }
 
+# bats test_tags=long
 @test "thousands of writes do not trip a timeout, and the last one still takes time" {
 	python_program <<-'.'
 		import select
@@ -135,6 +137,7 @@ logs=(--setup ': >log' --check '! grep -avxFf log "$FAULTLINE_STDOUT"' --)
 	run -1 crash_test "${logs[@]}" "${program[@]}" early
 }
 
+# bats test_tags=long
 @test "the appends of several processes can be lost, with each seed" {
 	for seed in 1 2 3 4; do
 		run -1 crash_test --seed $seed --setup ': >log' --check '[ $FAULTLINE_EXITED = 0 ] || [ $(grep -c x log) = 8 ]' -- \

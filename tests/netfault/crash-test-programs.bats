@@ -70,6 +70,7 @@ whole_files() {
 		-- faultline-certs host n1=127.0.0.1
 }
 
+# bats test_tags=long
 @test "a revocation by faultline-certs is durable, and a crash during it leaves a usable authority" {
 	is_safe --setup 'faultline-certs host n1=127.0.0.1 && faultline-certs client a && rm -r cluster/clients/a/*' --check '
 		[ $FAULTLINE_EXITED = 0 ] || { [ ! -e cluster/clients/a ] && cmp cluster/clients.pem cluster/hosts/n1/certs/clients.pem; } || exit

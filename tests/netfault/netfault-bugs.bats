@@ -47,6 +47,7 @@ search() {
 	done
 }
 
+# bats test_tags=long
 @test "the default search passes the node without a bug" {
 	seeds=$(scaled 200 2)
 	run -0 search --seeds "1-$seeds" -- "$python" "$bugs/../nodes/raft.py"

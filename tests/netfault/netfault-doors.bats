@@ -237,6 +237,7 @@ resident_below() {
 	[ "$(awk '/^VmRSS/ { print $2 }' "/proc/$pid/status")" -lt "$1" ]
 }
 
+# bats test_tags=long
 @test "the memory that strangers took comes back when they go" {
 	open_doors -n n1="$node"
 	for _ in $(seq "$(scaled 3 1)"); do

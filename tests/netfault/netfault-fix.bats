@@ -82,6 +82,7 @@ assert_commands_follow_the_fix() {
 	grep -q -e '--seeds 1-3,5-10' found/index.html
 }
 
+# bats test_tags=long
 @test "the debug command stops the server at its death, with --ready, shrunk or not" {
 	local -A death=([1h]='exit 1' [0s]='kill -ABRT $$')
 	for time in 1h 0s; do

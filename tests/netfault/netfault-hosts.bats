@@ -48,6 +48,7 @@ messages() {
 	assert_equal "$(grep at= <<<"$output" | sort -t= -k2 | cut -d: -f1 | xargs)" 'n1 n2 n3 c1'
 }
 
+# bats test_tags=long
 @test "hosts that listen first can connect to each other at their start, also without a delay" {
 	cat >mesh.c <<-'.'
 		#include <arpa/inet.h>
@@ -314,6 +315,7 @@ refused() {
 	assert_line --partial "seed 1 fails: n1: corrupt"
 }
 
+# bats test_tags=long
 @test "a shrunk run keeps the status and the error of its client" {
 	plan '1s crash "node":"n1","for":"10ms"' '2s crash "node":"n1","for":"10ms"' '3s crash "node":"n1","for":"10ms"'
 	# One crash causes another failure than two crashes do.

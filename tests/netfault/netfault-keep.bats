@@ -235,6 +235,7 @@ make_overlooked() {
 	assert_output --partial 'not empty'
 }
 
+# bats test_tags=long
 @test "each kind of run replaces its own earlier results, with or without their list" {
 	for mode in "${all_modes[@]}"; do
 		rm -rf kept
@@ -313,6 +314,7 @@ make_overlooked() {
 	assert [ ! -e kept/netfault-trace ]
 }
 
+# bats test_tags=long
 @test "a plan, input or trace that the next command reads is not lost" {
 	for mode in "${modes[@]}"; do
 		rm -rf kept

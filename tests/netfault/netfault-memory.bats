@@ -20,6 +20,7 @@ limited() {
 	assert_equal "$status" 143
 }
 
+# bats test_tags=long
 @test "clients that do not read are closed, logged and counted" {
 	limited unread_replies
 	((peak_mib < 42))

@@ -156,6 +156,7 @@ $(printf '  n1: %s\n' {5..9})
 	assert_line "netfault: 'first' was recorded without --ready: omit that option"
 }
 
+# bats test_tags=long
 @test "a shrunk plan and --until count from readiness, and the printed command fails again" {
 	printf '{"at":"%s","type":"%s","node":"n1","for":"100ms"}\n' 1s pause 2s crash 3s pause >plan
 	run -1 --separate-stderr hosts --seeds 1 -n 'n1=mkdir data && exec sleep 99' --ready 'sleep 7' --plan plan --until 9s

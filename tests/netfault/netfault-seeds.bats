@@ -181,6 +181,7 @@ END
 	grep -q pause found/plan
 }
 
+# bats test_tags=long
 @test "a run that lincheck rejects is cut short, although every seed fails without faults" {
 	run --separate-stderr netfault --lockstep --seeds 1 --judge 'lincheck history' -n 2 --delay 50ms \
 		--client 'c1=kvload -s - --nodes n1,n2 --clients 3 --keys 1 --time 4s --history history' \

@@ -32,6 +32,7 @@ load search
 	run -0 sh -c "$(tail -n 1 report)"
 }
 
+# bats test_tags=long
 @test "a user's judge keeps the whole time between the calm and the end of the load" {
 	script server 'rm -f up' '[ -e lock ] && exec sleep 99 # BUG' '[ -e lock ] && sleep 7' ': >lock; : >up; exec sleep 99'
 	echo '{"at":"1s","type":"kill","node":"n1","for":"100ms"}' >plan
@@ -48,6 +49,7 @@ load search
 	done
 }
 
+# bats test_tags=long
 @test "no run of the shrinking writes to the current directory, not even the one without the judge" {
 	script server 'echo server >>data; exec sleep 99'
 	echo '{"at":"1s","type":"kill","node":"n1","for":"100ms"}' >plan
@@ -75,6 +77,7 @@ load search
 	assert_regex "${lines[-1]}" ' --workload lin-kv:time=2s,timeout=50ms,availability=99% '
 }
 
+# bats test_tags=long
 @test "shrinking does not prolong a fault by removing the line that ends it" {
 	script server 'exec socat TCP-LISTEN:7,fork,reuseaddr SYSTEM:date\ +%Y'
 	script other '[ -e lock ] && : >wrong # BUG' ': >lock; exec sleep 99'

@@ -72,6 +72,7 @@ open('count', 'w').write(str(count))" "${@:2}" >/dev/null 2>&1
 
 # ---- hints ----
 
+# bats test_tags=long
 @test "a node that polls gets one hint, which --look-cost 1ms removes" {
 	for how in $(scaled 'select read fionread yield clock 1us 100us' fionread); do
 		run -0 --separate-stderr netfault --virtual --seed 1 --keep "$how" --workload echo:time=1200ms,rate=5 \

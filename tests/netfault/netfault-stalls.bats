@@ -172,6 +172,7 @@ stalls() {
 	assert_regex "$stderr" '0 faults, with [0-9]{2,} stalls'
 }
 
+# bats test_tags=long
 @test "each seed keeps stalling a program that makes only two kinds of call" {
 	local seed program='import os, time
 f = os.open("f", os.O_WRONLY | os.O_CREAT)
