@@ -164,8 +164,6 @@ static void receive_message(struct paxos_driver *d, const struct wire_line *line
 	outcome->unknown = !paxos_body_parse(d->parser, line, &m, &d->payload, &chunk, &outcome->why);
 	if (outcome->unknown || outcome->why || !admit_message(d, line, &m))
 		return;
-	if (m.type == PAXOS_HELLO || m.type == PAXOS_HELLO_OK)
-		node_heard_version(d->node, line);
 	rollback_receive(&d->rollback, line, &m);
 	m.data_bytes = node_take_chunk(d->node, &chunk);
 	paxos_driver_step(d, &(struct paxos_in){ .kind = PAXOS_RECV, .message = &m }, &out);

@@ -248,8 +248,6 @@ static void take_message(struct raft_driver *d, const struct wire_line *line, st
 	o->unknown = !raft_body_read(d->names, line, &m, &d->in, &data, &o->why);
 	if (o->unknown || o->why || !raft_driver_admits(d, line, &m) || !raft_driver_agrees(d, line, &m))
 		return;
-	if (raft_is_hello(&m))
-		node_heard_version(d->node, line);
 	node_snapshot_heard(d->node, m.peer);
 	m.data_bytes = node_take_chunk(d->node, &data);
 	step(d, &(struct raft_in){ .kind = RAFT_RECV, .message = &m }, &out);

@@ -96,7 +96,7 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	     (founds && d->incarnation && wire_line_number(WIRE_NAMES("echo"), line) != d->incarnation)))
 		return false;
 	/* Until its first entry this node would follow a late survivor that has no id, and could overwrite its log. */
-	if (sender == IDENTITY_LEGACY && founds && d->started_without && !from_leader)
+	if (sender == IDENTITY_NONE && founds && d->started_without && !from_leader)
 		return false;
 	m->established = !votes && identity_is_id(sender) && (!raft_is_hello(m) || m->asked == d->incarnation);
 	d->message = m;

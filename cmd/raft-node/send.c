@@ -131,6 +131,8 @@ static void transfer_snapshot(struct raft_driver *d, const struct raft_message *
 {
 	struct raft_progress peer;
 
+	if (!node_may_send_snapshot(d->node, m->peer))
+		return;
 	if (raft_progress(d->core, m->peer, &peer))
 		cancel_after_gap(d, m->peer, node_in_transit(d->node, m->peer, LANE_ENTRIES, SUBJECT_LOG, peer.match_index + 1));
 	node_transfer(d->node, &(struct transfer){

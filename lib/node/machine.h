@@ -50,9 +50,8 @@ struct machine {
 
 	/* NULL, or the store whose changes can be watched. */
 	struct kv *(*store)(void *);
-	/* NULL, or which commands the state has seen; and what of such a one needs its version, as `lease`, or `add` in a txn. */
+	/* NULL, or which commands the state has seen. */
 	uint32_t (*version)(void *);
-	struct wire_text (*newest)(struct wire_text body);
 	/* NULL, or: has the state seen the entry of version 3? */
 	bool (*has_version_3)(const void *);
 	void (*status)(void *, json_t *);

@@ -22,6 +22,7 @@
 
 enum { NODE_MEMBERS_MAX = 64 };
 enum { NODE_VERSION = KV_VERSION };     /* the newest commands that this node understands: see consensus/upgrade.c */
+enum { NODE_BASE_VERSION = 6 };         /* those of the previous release: each peer must understand them */
 #define NODE_REQUESTS_MAX KNOB(NODE_REQUESTS_MAX, 1 << 16)  /* waiting at a node; one more is refused with error 11 */
 /* of those that wait for a leader or its answer */
 #define NODE_REQUEST_BYTES_MAX KNOB(NODE_REQUEST_BYTES_MAX, 256 << 20)
@@ -36,8 +37,6 @@ enum { NODE_VERSION = KV_VERSION };     /* the newest commands that this node un
 #define NODE_WATCHES_MAX KNOB(NODE_WATCHES_MAX, 100000)
 #define NODE_CHANGES_MAX KNOB(NODE_CHANGES_MAX, 1000)  /* join, leave and transfer that wait */
 #define NODE_LINE_BYTES KNOB(NODE_LINE_BYTES, 12 << 20)  /* of a client's line, the default */
-/* of a line between nodes that release 0.1.0 reads */
-#define NODE_LINE_LEAST_BYTES KNOB(NODE_LINE_LEAST_BYTES, 8 << 20)
 /* more than the longest: what an entry travels with */
 #define NODE_LINE_SLACK_BYTES KNOB(NODE_LINE_SLACK_BYTES, 1 << 20)
 /* of entries' texts kept in memory once applied and durable */

@@ -201,9 +201,9 @@ void node_put_version(struct buf *message)
 	buf_printf(message, ",\"understands\":%d", NODE_VERSION);
 }
 
-void node_heard_version(struct node *node, const struct wire_line *line)
+bool node_may_send_snapshot(struct node *node, const char *peer)
 {
-	consensus_note_version(node->consensus, line);
+	return consensus_may_send_snapshot(node->consensus, peer);
 }
 
 void node_marked(struct node *node, struct wire_text mark)

@@ -296,7 +296,7 @@ bool node_knows(struct node *, const struct wire_line *, bool blank, bool from_l
 
 /* These values take the place of a cluster id, and are below all ids: see consensus/identity.c. */
 enum {
-	IDENTITY_LEGACY,                /* the cluster was started by a release without ids, or includes such a node */
+	IDENTITY_NONE,                  /* the cluster's directories are older than ids, and it has not committed one yet */
 	IDENTITY_FOUNDING,              /* the cluster is new and has not agreed on an id */
 };
 
@@ -316,12 +316,13 @@ bool node_was_outsider(const struct node *);
 
 static inline uint64_t node_sender(const struct wire_line *line)
 {
-	return wire_line_number(WIRE_NAMES("cluster_id"), line);        /* IDENTITY_LEGACY is 0 */
+	return wire_line_number(WIRE_NAMES("cluster_id"), line);        /* IDENTITY_NONE is 0 */
 }
 
-/* A hello and its answer say which commands this node understands, and tell it of the sender. */
+/* A hello and its answer say which commands this node understands. */
 void node_put_version(struct buf *);
-void node_heard_version(struct node *, const struct wire_line *);
+/* See consensus_may_send_snapshot. */
+bool node_may_send_snapshot(struct node *, const char *peer);
 
 /* Before the record of an entry that older nodes do not take: from then on they have to refuse the directory. */
 void node_marked(struct node *, struct wire_text mark);

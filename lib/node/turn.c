@@ -100,6 +100,7 @@ static void serve(struct node *node, bool input_waits)
 	consensus_watch_disk(node->consensus);
 	consensus_watch_held_writes(node->consensus, writes_held_since_ns(node));
 	consensus_watch_founding(node->consensus);
+	consensus_watch_versions(node->consensus);
 	tick(node, input_waits);
 	propose(node);
 	flush_before_applying(node);
@@ -157,6 +158,7 @@ uint64_t turn_deadline(const struct node *node)
 	tick_ns = consensus_tick_ns(node->consensus);
 	first = earlier(tick_ns, consensus_watch_disk_ns(node->consensus));
 	first = earlier(first, consensus_founding_deadline(node->consensus));
+	first = earlier(first, consensus_versions_deadline(node->consensus));
 	first = earlier(first, requests_deadline(node->requests));
 	first = earlier(first, outbox_links_deadline(node->outbox));
 	first = earlier(first, node->monitor.due_ns);

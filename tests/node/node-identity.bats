@@ -308,7 +308,7 @@ raft_only() {
 	assert_equal "$(jq -s -c 'map(.body | select(.type == "request_vote").cluster_id) | unique' replies)" '[1]'
 }
 
-@test "an empty majority that has started without a survivor of an older release does not merge with it" {
+@test "an empty majority that has started without a survivor without an id does not merge with it" {
 	raft_only
 	vote='"type":"request_vote","term":2,"last_log_index":9,"last_log_term":1,"pre_vote":true'
 	request 1 n1 '"type":"status"' | tee lines | n1_of n1,n2,n3

@@ -187,7 +187,7 @@ teardown() {
 	EOF
 }
 
-@test "once they are there, no node joins that does not say that it understands them" {
+@test "a node that states no version cannot join" {
 	cat >members <<-'EOF'
 		{"src":"w","dest":"n1","at":1000000000,"body":{"type":"lease","msg_id":1,"lease":"a","ttl":100000}}
 		{"src":"w","dest":"n1","at":1100000000,"body":{"type":"join","msg_id":2,"node":"n4"}}
@@ -198,5 +198,5 @@ teardown() {
 	sed "s/BALLOT/${ballot:-}/" members | "$NODE" --lockstep --volatile "${alone[@]}" >out
 	run jq -r 'select(.dest == "w") | .body | .text // .type' out
 	assert_line --index 0 lease_ok
-	assert_line --index 1 --partial "node 'n4' runs an older release"
+	assert_line --index 1 --partial "node 'n4' runs a release before 0.6.0"
 }

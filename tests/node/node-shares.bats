@@ -57,7 +57,6 @@ read_once() {
 
 @test "three clients that leak leases leave room for another client's lock" {
 	start_store 1
-	eventually has_status '.store_version == 6'
 	assert_equal "$(leak shop 66) $(leak root 33) $(leak mail 22)" '65536 32768 16384'
 	as billing lock job true
 	run ! as mail lock job true
@@ -69,14 +68,14 @@ read_once() {
 	eventually grep -qx 'faultline_lease_limited_clients{id="n1"} 3' n1.prom
 }
 
-@test "without rights, the leases are one total, and the store stays at version 5" {
+@test "without rights, the leases are one total" {
 	touch rules
 	start_store 1
 	assert_equal "$(leak shop 66)" 65536
 	run ! as billing lock job true
 	assert_output --partial 'there are too many leases: the limit is 65536'
 	grep -q 'refuses new leases to all clients' log
-	has_status '.store_version == 5 and .leases_exhausted'
+	has_status '.leases_exhausted'
 	run -1 as billing health
 	assert_output --partial 'unhealthy: no client can get a lock, because there are too many leases'
 	eventually grep -qx 'faultline_leases_exhausted{id="n1"} 1' n1.prom
@@ -86,7 +85,6 @@ read_once() {
 
 @test "many sessions and large replies of other clients evict no stored reply" {
 	start_store 1
-	eventually has_status '.store_version == 6'
 	assert_equal "$(read_once small)" read_ok
 	requests 1 1 '"type":"write","key":"large","value":"'"$(printf '%0100000d' 0)"'"' | exchange shop
 	requests 1 700 '"type":"read","key":"large","session":"large&","seq":1' | exchange shop >/dev/null
@@ -118,7 +116,6 @@ assert_restores() {
 
 @test "a backup and a salvage of version 6 pass the check, and can be restored" {
 	STORAGE=--data=data start_store 1
-	eventually has_status '.store_version == 6'
 	requests 1 1 '"type":"lease","lease":"kept","ttl":86400000' | exchange shop | grep -q lease_ok
 	for client in shop mail; do
 		flood $client 44 '"type":"delete","key":"none","session":"s&","seq":1,"stamp":&' >/dev/null

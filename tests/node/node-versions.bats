@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The version of a new cluster's store.  upgrade-versions.bats has the tests with earlier releases.
+# The version of a new cluster's store.  stored.bats and upgrade-stores.bats have the tests of older stores.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
 # inputs: $NODE netfault
 
@@ -17,7 +17,7 @@ teardown() {
 
 @test "a new cluster gets its first timer with a member down, after the other members have restarted" {
 	timeline <<-'EOF'
-		2000 n3 {"type":"status"} -> {"store_version":5,"timers":0}
+		2000 n3 {"type":"status"} -> {"store_version":6,"timers":0}
 		3000 net {"type":"crash","node":"n3"}
 		4000 net {"type":"restart","node":"n1"}
 		6000 net {"type":"restart","node":"n2"}
@@ -26,11 +26,11 @@ teardown() {
 	EOF
 }
 
-@test "a new cluster starts at version 5 within a second although a member stops before any leader knows its version" {
+@test "a new cluster starts at version 6 within a second although a member stops before any leader knows its version" {
 	printf '{"at":"20ms","type":"%s","node":"%s"}\n' crash n3 restart n1 restart n2 >plan
 	timeline --plan plan <<-'EOF'
 		1000 n1 {"type":"write","key":"a","value":1,"ttl":500} -> {"type":"write_ok"}
-		1100 n2 {"type":"status"} -> {"store_version":5,"timers":1}
+		1100 n2 {"type":"status"} -> {"store_version":6,"timers":1}
 	EOF
 }
 

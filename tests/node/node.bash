@@ -217,7 +217,7 @@ scene_judge='
 	def without($part):
 		. as $all | [range(length) | select($all[.].dest == $part.dest and ($all[.].body | fits($part.body)))][0]
 		| . as $at | if $at == null then null else $all | del(.[$at]) end;
-	# The peers of a scene have no cluster id, so the node polls their versions.
+	# The peers of a scene state no version, so the node keeps asking them.
 	def is_poll: .body.type == "status" and .body.msg_id == 1;
 	def is_idle: .dest == "net" and .body.type == "idle";
 

@@ -296,7 +296,7 @@ page() {
 	sed 's/$/\n> */' <<-. | leader_scene
 		203 n2 {"type":"accepted","ballot":[1,"n1"],"incarnation":2}
 		210 c2 {"type":"join","msg_id":1,"node":"n4"}
-		211 n4 {"type":"status_ok","in_reply_to":1,"understands":3,"ballot":null,"voters":[]}
+		211 n4 {"type":"status_ok","in_reply_to":1,"understands":6,"ballot":null,"voters":[]}
 		231 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
 		232 n4 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":4}
 		233 n2 {"type":"accepted","ballot":[1,"n1"],"slot":2,"count":1,"incarnation":2}

@@ -48,7 +48,7 @@ teardown() {
 		9999 net {"type":"tick"}
 		> *
 	END
-	jq -c 'select(.body.type != "idle") | .body | del(.pre_vote, .round) | [.type, (keys - ["type"])]' scene.out | sort -u | diff - <(cat <<-'END'
+	jq -c 'select(.body.type != "idle" and .body.type != "status") | .body | del(.pre_vote, .round) | [.type, (keys - ["type"])]' scene.out | sort -u | diff - <(cat <<-'END'
 		["append_entries_ok",["conflict_index","match_index","success","term"]]
 		["append_entries_ok",["match_index","success","term"]]
 		["request_vote",["candidate_id","last_log_index","last_log_term","term"]]

@@ -138,13 +138,14 @@ assert_replies() {
 	scene <asked
 	assert_replies ""
 	assert_equal "$(jq 'select(.dest == "c2").body.code' scene.out)" 20
+	echo '1013 n2 {"type":"status_ok","in_reply_to":1,"understands":6}' >>asked
+	scene <asked
+	id=\"cluster_id\":$(jq -s 'map(.body.entries[]?.command | arrays[2])[0]' scene.out)
 	scene <<-END
 		$(cat asked)
-		1013 n2 {"type":"status_ok","in_reply_to":1,"understands":2}
-		1013 n3 {"type":"status_ok","in_reply_to":1,"understands":2}
 		$(ack 1014 1 2)
 		1015 net {"type":"tick"}
-		$(ack 1016 1 3 '"round":2')
+		$(ack 1016 1 3 "\"round\":2,$id")
 	END
 	assert_replies "write_ok read_ok"
 }

@@ -11,11 +11,12 @@ NODE=${NODE:-raft-node}
 until=3s
 
 assert_lists_all_keys() {
-	echo '{"type":"list"}' | simulate
+	echo '{"type":"list"} {"type":"status"}' | simulate
+	assert_equal "$(jq '.body.store_version | values' replies)" 6
 	assert_equal "$(grep -o '"k[0-9]*"' replies | wc -l)" 200
 }
 
-@test "the directories of each release open with all their keys" {
+@test "the directories of each release open with all their keys, and rise to store version 6" {
 	for release in "${stored_releases[@]}"; do
 		for part in log snapshots; do
 			unpack "$release" "$NODE" $part
@@ -69,6 +70,20 @@ assert_lists_all_keys() {
 	done
 }
 
+@test "requests keep their order while the first one waits for the store's version" {
+	for id in n1 n2; do
+		unpack 0.1.0 "$NODE" log
+		jq -c --arg id $id '{at: 1e6, src: "c", dest: $id, body: (. + {msg_id: input_line_number})}' >requests <<-'.'
+			{"type":"write","key":"a","value":1,"ttl":100000}
+			{"type":"cas","key":"a","from":1,"to":2}
+			{"type":"txn","txn":[["get","a"],["d","a"]]}
+		.
+		netfault --lockstep --seed 1 --until 3s --delay 1ms -n 3 -- "$NODE" --data '{id}' <requests >replies
+		assert_equal "$(jq -sc 'map(.body) | sort_by(.in_reply_to) | [.[:2][].type, .[2].txn[0][3:]]' replies)" \
+			'["write_ok","cas_ok",[2]]'
+	done
+}
+
 @test "a majority that has only Paxos registers and no cluster id does not found a new cluster" {
 	[ "$NODE" = paxos-node ] || skip 'only Paxos has registers'
 	unpack 0.2.0 paxos-node registers
@@ -106,5 +121,6 @@ assert_lists_all_keys() {
 		echo '{"at":1,"src":"c","dest":"n1","body":{"type":"read","msg_id":1,"key":'$(($2 % 10))'}}' | node "$1" >read
 		[ "$(jq -r '.body.value // empty | .[-3:]' read)" -ge "$2" ]
 		[ "$(node "$1" <requests | grep -c write_ok)" = 100 ]
+		sed 's/write/status/; q' requests | node "$1" | grep '"store_version":6'
 	END
 }

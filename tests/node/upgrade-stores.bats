@@ -30,7 +30,7 @@ roll() {
 		check_replicas() {
 			kv -t 60s wait caught-up
 			[ "$(kv scrub | grep -c ': intact$')" = 3 ] || fail "$(kv scrub 2>&1)"
-			all_have '.cluster_id > 1 and .differs == null'
+			all_have '.store_version == 6 and .cluster_id > 1 and .differs == null'
 			[ "$(kv list --keys k | wc -l)" = 200 ]
 			kv health
 		}
@@ -45,6 +45,7 @@ roll() {
 		all_have ".store_version == $version" || fail "$(kv status)"
 
 		for id in $up; do run_as "$id" "$today"; done
+		all_have '.store_version == 6' || fail "$(kv status)"
 		[ -e n3.runs ] || { run_as n3 "$older" && run_as n3 "$today"; }
 		kv put --ttl 1h timed 1
 		check_replicas

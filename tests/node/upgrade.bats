@@ -39,6 +39,7 @@ upgrade_and_downgrade() {
 	restart n1
 	works
 	ask health
+	eventually is n3 '.store_version == 6'
 
 	echo "# back to the previous release"
 	for name in n3 n2 n1; do

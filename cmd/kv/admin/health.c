@@ -316,6 +316,20 @@ static bool report_repair(const struct health *h, struct buf *line)
 	return false;
 }
 
+/* Describes the first member that another node refuses for its release.  False: there is none. */
+static bool report_outdated(const struct health *h, struct buf *line)
+{
+	for (const struct census_node *n = h->all.node; n < h->all.node + h->all.nodes; n++) {
+		const char *name = json_string_value(json_array_get(json_object_get(n->status, "outdated"), 0));
+
+		if (name && census_is_member(&h->all, n->name)) {
+			buf_printf(line, "%s runs a release that is too old for %s: upgrade it and keep its directory", name, n->name);
+			return true;
+		}
+	}
+	return false;
+}
+
 /* False: a client without leases can get a lock. */
 static bool report_exhausted_leases(const struct health *h, struct buf *line)
 {
@@ -350,8 +364,8 @@ static json_t *report(const struct health *h, struct buf *line)
 	const struct command *c = h->command;
 	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : nullptr;
 	const char *why = *h->why || h->view ? h->why : h->current->why;
-	bool has_defect = report_differences(h, line) || report_repair(h, line) || report_other_members(h, line) ||
-			  report_exhausted_leases(h, line) || report_refused_clients(h, line) ||
+	bool has_defect = report_differences(h, line) || report_outdated(h, line) || report_repair(h, line) ||
+			  report_other_members(h, line) || report_exhausted_leases(h, line) || report_refused_clients(h, line) ||
 			  (h->healthy && health_hosts_find_defect(&h->all, h->view, line));
 	bool healthy = h->healthy && !has_defect;
 	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);

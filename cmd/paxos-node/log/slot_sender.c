@@ -245,6 +245,8 @@ static void transfer_chosen_values(struct slot_sender *sender, const struct paxo
 
 static void transfer_snapshot(struct slot_sender *sender, const struct paxos_message *m)
 {
+	if (!node_may_send_snapshot(sender->node, m->peer))
+		return;
 	node_transfer(sender->node, &(struct transfer){
 		.peer = m->peer,
 		.lane = LANE_TRANSFERS,

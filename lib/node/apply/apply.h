@@ -107,8 +107,6 @@ void apply_read(const struct apply *, struct wire_text body, struct buf *fields)
 struct kv *apply_keys(const struct apply *);
 /* True once the commands of this version may be proposed, and always for a machine without versions. */
 bool cluster_has_version(const struct apply *, uint32_t version);
-/* The name of the feature for which this request needs version 2 or 4. */
-struct wire_text apply_newest_feature(const struct apply *, struct wire_text body);
 /* Adds the machine's fields to a status. */
 void apply_put_status(const struct apply *, json_t *status);
 

@@ -30,11 +30,6 @@ bool cluster_has_version(const struct apply *a, uint32_t version)
 	return !a->machine->version || a->machine->version(a->machine_state) >= version;
 }
 
-struct wire_text apply_newest_feature(const struct apply *a, struct wire_text body)
-{
-	return a->machine->newest(body);
-}
-
 void apply_put_status(const struct apply *a, json_t *status)
 {
 	a->machine->status(a->machine_state, status);

@@ -21,7 +21,7 @@ static uint64_t restore_id_of(const struct wire_line *line)
 
 void consensus_put_cluster(const struct consensus *c, struct buf *message)
 {
-	wire_put_unless_zero(message, "cluster_id", c->view.cluster_id);        /* IDENTITY_LEGACY is 0 */
+	wire_put_unless_zero(message, "cluster_id", c->view.cluster_id);        /* IDENTITY_NONE is 0 */
 	wire_put_unless_zero(message, "cluster", c->view.restore_id);
 }
 
@@ -43,12 +43,11 @@ static void refuse(struct consensus *c, const struct wire_line *line, const char
 	warn("node '%s' ignores messages from '%.*s', which %s: %s", c->env->id, (int)line->src.len, line->src.p, why, advice);
 }
 
-/* A sender without an id may be a member that only needs an upgrade, so no directory should be emptied. */
+/* A sender without an id may hold the only copy of a former cluster's data, so no directory should be emptied. */
 static void refuse_cluster_id(struct consensus *c, const struct wire_line *line)
 {
-	if (node_sender(line) == IDENTITY_LEGACY)
-		refuse(c, line, "runs an older release or belongs to another cluster",
-		       "upgrade that node if it is a member of this cluster, and otherwise stop it");
+	if (node_sender(line) == IDENTITY_NONE)
+		refuse(c, line, "belongs to a cluster without an id", "stop the nodes of the unwanted cluster");
 	else
 		refuse(c, line, "belongs to another cluster", RESTART_EMPTY("each node of the unwanted cluster"));
 }
@@ -90,7 +89,7 @@ static bool is_ours(struct consensus *c, const struct wire_line *line, uint64_t 
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	bool from_member;
 
-	if (c->view.cluster_id == IDENTITY_LEGACY && !is_empty(c))
+	if (c->view.cluster_id == IDENTITY_NONE && !is_empty(c))
 		return id % 2 == 0;
 	if (log_has(c, id))
 		return true;
@@ -141,7 +140,7 @@ static bool admits_cluster_id(struct consensus *c, const struct wire_line *line,
 	greeting = is_greeting(line);
 	if (theirs == ours) {
 		if (!greeting && !c->identity.recorded)
-			identity_set(c, ours);  /* before the first entry, which would make the directory look LEGACY */
+			identity_set(c, ours);  /* before the first entry, with which the directory would have the id NONE */
 		return true;
 	}
 	if (blank && from_leader && !identity_is_id(theirs)) {
@@ -150,9 +149,9 @@ static bool admits_cluster_id(struct consensus *c, const struct wire_line *line,
 	}
 	if (identity_is_id(theirs) && (!identity_is_id(ours) || is_empty(c)))
 		return wire_text_is(line->type, "hello") || adopt(c, line, theirs, blank, from_leader) || greeting;
-	/* One of the two is LEGACY, and the other FOUNDING.  A node without entries follows the other. */
+	/* One of the two ids is NONE, and the other FOUNDING.  A node without entries follows the other. */
 	if (!identity_is_id(ours)) {
-		if (is_empty(c) && (theirs == IDENTITY_LEGACY || from_leader))
+		if (is_empty(c) && (theirs == IDENTITY_NONE || from_leader))
 			identity_set(c, theirs);
 		return c->view.cluster_id == theirs || greeting;
 	}
@@ -162,10 +161,10 @@ static bool admits_cluster_id(struct consensus *c, const struct wire_line *line,
 	if (theirs == IDENTITY_FOUNDING && greeting && blank)
 		identity_set(c, theirs);
 	/* A forwarded request can do nothing that a client's own request could not. */
-	if (theirs == IDENTITY_LEGACY &&
+	if (theirs == IDENTITY_NONE &&
 	    (wire_text_is(line->type, "forward") || wire_text_is(line->type, "forward_ok")))
 		return true;
-	if (identity_is_id(theirs) || (theirs == IDENTITY_LEGACY && ours % 2 && !is_empty(c))) {
+	if (identity_is_id(theirs) || (theirs == IDENTITY_NONE && ours % 2 && !is_empty(c))) {
 		refuse_cluster_id(c, line);
 		return false;
 	}

@@ -35,7 +35,6 @@ void consensus_free(struct consensus *c)
 	if (c->driver)
 		c->protocol->close(c->driver);
 	buf_release(&c->founding.text);
-	free(c->versions.peer);
 	free(c);
 }
 

@@ -15,7 +15,7 @@
  * Outside a step, `commit` changes only when a snapshot is loaded, and a snapshot holds only committed entries.
  *
  * This module also protects the protocol from faults outside its model: nodes of another cluster (founding.c, identity.c,
- * restore_id.c), older releases (upgrade.c), slow disks (timers.c) and rolled-back disks (lineage.c).
+ * restore_id.c), other releases (versions.h, upgrade.c), slow disks (timers.c) and rolled-back disks (lineage.c).
  *
  * Invariants:
  * - Calls of consensus_step do not nest.  Between them, the view describes the current state of the core.
@@ -49,7 +49,7 @@ struct consensus_view {
 	uint64_t read_index;            /* their reads may run once this index is applied */
 	uint64_t lost_round;            /* unconfirmed rounds up to this one have failed, and must be repeated */
 
-	uint64_t cluster_id;            /* or IDENTITY_FOUNDING or IDENTITY_LEGACY: see identity.c */
+	uint64_t cluster_id;            /* or IDENTITY_FOUNDING or IDENTITY_NONE: see identity.c */
 	uint64_t restore_id;            /* 0 unless the cluster was created from existing data: see restore_id.c */
 };
 
@@ -153,8 +153,6 @@ uint64_t consensus_watch_disk_ns(const struct consensus *);
 uint64_t consensus_tick_ns(const struct consensus *);
 /* The leader of a cluster without an id proposes one.  `submitted` is the value of apply_submitted. */
 void consensus_propose_cluster_id(struct consensus *, uint64_t submitted);
-/* A command needs the id, and the stored versions allow it.  The leader then stops waiting for members that are down. */
-void consensus_require_cluster_id(struct consensus *);
 
 /* --- Reports from other modules --- */
 
@@ -272,30 +270,29 @@ json_t *consensus_outsiders(const struct consensus *);
 /* True if this node has ever notified that node that it is not a member. */
 bool consensus_has_met_outsider(const struct consensus *, const char *name);
 
-/* --- Rolling upgrades.  A version numbers the set of commands that a release understands: see upgrade.c --- */
+/* --- Rolling upgrades: see versions.h, and upgrade.c for the versions of the store --- */
 
-struct peer_version {
-	char name[WIRE_NAME_BYTES_MAX + 1];
-	uint64_t version;               /* the newest commands that it understands; 0: it has not stated a version */
-	uint64_t serial;                /* orders the observations of its version (versions.c); 0: there is none */
-	uint64_t asked_ns, replied_ns;  /* when this process last asked it, and when it last replied; 0: never */
-};
+enum peer_release : uint8_t { RELEASE_UNKNOWN, RELEASE_SUPPORTED, RELEASE_REFUSED };
 
-/* Sends `status` to a peer.  Every release replies, and newer ones state their version. */
-void consensus_ask_version(struct consensus *, const char *name);
-/* Stores the version that a peer states in a message, and returns it. */
-uint64_t consensus_note_version(struct consensus *, const struct wire_line *);
-/* Returns what is known of a peer. */
-struct peer_version consensus_peer_version(struct consensus *, const char *name);
-/*
- * Call in each turn while the cluster has an id, and is below this release's version.  Polls the members, and records their
- * versions if the log has room.  Returns when it is due again.
- */
-uint64_t consensus_share_versions(struct consensus *, bool may_record);
-/* Finds a member that is not known to understand this version, and asks all such members at this interval. */
-bool consensus_find_outdated(struct consensus *, uint32_t version, uint64_t ask_every_ns, struct peer_version *found);
-/* Asks the members that were not asked since this time.  Returns true if all have replied since then. */
-bool consensus_refresh_versions(struct consensus *, uint64_t since_ns);
+/* Follows the name of a node whose release is too old. */
+#define CONSENSUS_REFUSED_RELEASE "runs a release before 0.6.0: upgrade it and keep its directory"
+
+/* Sends `status` to a peer.  Every release replies. */
+void consensus_ask_status(struct consensus *, const char *name);
+/* Returns what a line shows about the release of its sender. */
+enum peer_release consensus_stated_release(const struct wire_line *);
+/* Call it for each line.  Returns false if the line must be dropped, because its sender is a refused member. */
+bool consensus_admits_release(struct consensus *, const struct wire_line *);
+bool consensus_refuses(struct consensus *, const char *name);
+/* Returns an array of the refused members. */
+json_t *consensus_refused_members(const struct consensus *);
+/* False while this peer's release may be too old to load a snapshot.  The protocol repeats its attempt. */
+bool consensus_may_send_snapshot(struct consensus *, const char *name);
+/* True if the log has room for the mark of NODE_BASE_VERSION, and a quorum understands it.  Otherwise it would block the log. */
+bool consensus_may_log_mark(struct consensus *);
+/* Call the first in each turn.  The second returns when it is due, or UINT64_MAX. */
+void consensus_watch_versions(struct consensus *);
+uint64_t consensus_versions_deadline(const struct consensus *);
 
 /* --- For the protocol's driver, through the node_* functions that protocol.h describes --- */
 
@@ -306,7 +303,7 @@ void consensus_progressed(struct consensus *, const struct progress *);
 void consensus_stepped(struct consensus *, const struct stepped *);
 /* The last record is a vote.  Elections are postponed while it waits for a slow disk. */
 void consensus_vote_recorded(struct consensus *);
-/* A mark is about to be appended.  Makes older releases refuse this directory.  Exits at the mark of a later release. */
+/* A mark is about to be appended.  Makes the releases without its version refuse this directory.  Exits if this is one of them. */
 void consensus_record_mark(struct consensus *, struct wire_text entry);
 
 /* --- Also for the driver: the lineage, a history of elections by which nodes detect that their logs differ --- */

@@ -11,11 +11,11 @@
  * N is the version of the store: see first_version.  JUMP is 0, except in a cluster that inherits entries from a former
  * one: see jump_target.
  *
- * A new cluster is FOUNDING, and serves no request until it has committed an odd id.  A LEGACY cluster keeps serving, leaves the
- * field out, and commits an even id once all members are upgraded (upgrade.c).
+ * A new cluster is FOUNDING, and serves no request until it has committed an odd id.  A cluster whose directories are older
+ * than ids has the id NONE.  It keeps serving, leaves the field out, and commits an even id with its first mark (upgrade.c).
  *
  * Invariants: only a committed id appears in a message.  A node that has entries never changes its id.  A FOUNDING node holds no
- * client's entry.  A LEGACY node that has entries never adopts an odd id, so a new cluster cannot overwrite it.
+ * client's entry.  A node that has entries and the id NONE never adopts an odd id, so a new cluster cannot overwrite it.
  */
 #include "lib/base/clock.h"
 #include "lib/node/consensus/state.h"
@@ -38,11 +38,11 @@ void identity_record(struct consensus *c)
 		storage_append_text(c->storage, (struct wire_text){ text, (size_t)len });
 }
 
-/* A directory that was LEGACY from its start gets no record, so the older release can still open it. */
+/* A directory with entries and without the record has the id NONE. */
 void identity_set(struct consensus *c, uint64_t id)
 {
 	c->view.cluster_id = id;
-	c->identity.recorded |= id != IDENTITY_LEGACY;
+	c->identity.recorded |= id != IDENTITY_NONE;
 	identity_record(c);
 	c->identity.suspect_ns = 0;
 	if (id == IDENTITY_FOUNDING)
@@ -136,15 +136,12 @@ static uint64_t jump_target(const struct consensus *c)
 	return earlier(us, most);
 }
 
-/*
- * A new cluster starts at KV_FOUNDING_VERSION, unless a member is known to be older.  Every other cluster gets the lowest
- * version that has an id, so that it can still be downgraded.  A --machine program has no later version.
- */
-static unsigned first_version(struct consensus *c)
+/* The state of a --machine program has no version beyond that of the id. */
+static unsigned first_version(const struct consensus *c)
 {
-	if (!view_is_founding(&c->view) || c->env->options->machine || versions_has_older_member(c))
-		return 3;
-	return KV_FOUNDING_VERSION;
+	if (c->env->options->machine)
+		return MARK_ID_VERSION;
+	return view_is_founding(&c->view) ? NODE_VERSION : NODE_BASE_VERSION;
 }
 
 static void propose_id(struct consensus *c)
@@ -162,19 +159,9 @@ static void propose_id(struct consensus *c)
 	env_repeat_turn(c->env);
 }
 
-void consensus_require_cluster_id(struct consensus *c)
-{
-	if (c->identity.required_epoch == c->view.epoch)
-		return;
-	c->identity.required_epoch = c->view.epoch;
-	env_repeat_turn(c->env);
-}
-
 static bool may_propose_id(struct consensus *c)
 {
-	if (view_is_founding(&c->view))
-		return !consensus_postpones_founding(c) && (c->env->options->machine || versions_allow_founding(c));
-	return c->identity.required_epoch == c->view.epoch || versions_allow_id(c);
+	return view_is_founding(&c->view) ? !consensus_postpones_founding(c) : consensus_may_log_mark(c);
 }
 
 void consensus_propose_cluster_id(struct consensus *c, uint64_t submitted)

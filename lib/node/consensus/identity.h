@@ -9,7 +9,6 @@ struct identity {
 	uint64_t inherited;             /* the entries up to this index come from a former cluster */
 	bool recorded;                  /* the log has a record of the id and of `inherited` */
 	uint64_t proposed_epoch;        /* the last epoch in which this node proposed an id */
-	uint64_t required_epoch;        /* the last epoch in which a command has waited for the id */
 	struct { uint64_t id, index, target; } jump;    /* the loaded entry that makes the indexes jump, or zeros */
 
 	/* These belong to admit.c. */
@@ -19,7 +18,7 @@ struct identity {
 	uint64_t warn_ns;               /* the earliest time for the next warning about another cluster */
 };
 
-/* Adopts an id, or IDENTITY_FOUNDING or IDENTITY_LEGACY. */
+/* Adopts an id, or IDENTITY_FOUNDING or IDENTITY_NONE. */
 void identity_set(struct consensus *, uint64_t id);
 /* Makes the directory that of a new cluster, which inherits the entries up to this index. */
 void identity_found(struct consensus *, uint64_t inherited);

@@ -50,6 +50,7 @@ static void receive_peer_down(struct consensus *c, const struct wire_line *line)
 		return;
 	members_add(&c->reported_down, wire_text_of(name));
 	outbox_peer_down(c->outbox, name);
+	versions_peer_down(c, name);
 	consensus_step(c, &(struct event){ .kind = EVENT_PEER_DOWN, .name = name });
 }
 
@@ -72,8 +73,6 @@ bool consensus_receive_notice(struct consensus *c, const struct wire_line *line)
 		timers_receive_flushing(c, line);
 	else if (wire_text_is(line->type, "peer_down"))
 		receive_peer_down(c, line);
-	else if (wire_text_is(line->type, "versions"))
-		versions_receive(c, line);
 	else if (wire_text_is(line->type, "cluster_exists"))
 		founding_receive_cluster_exists(c, line);
 	else if (wire_text_is(line->type, "siblings"))

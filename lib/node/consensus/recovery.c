@@ -40,7 +40,7 @@ const char *consensus_load_record(struct consensus *c, struct wire_text json, st
 		lineage_load_commit(c);
 		return nullptr;
 	}
-	if (lineage_load(c, json) || upgrade_load(c, json) || versions_load(c, json))
+	if (lineage_load(c, json) || upgrade_load(c, json))
 		return nullptr;
 	c->loaded_promise |= WIRE_TAKE(&walk, "{\"promised\":");
 	return c->protocol->load_record(c->driver, json, pos);
@@ -73,6 +73,7 @@ void consensus_start(struct consensus *c)
 	assert(!c->started);
 	c->started = true;
 	c->started_ns = c->env->now_ns;
+	versions_start(c);
 	consensus_step(c, &(struct event){ .kind = EVENT_START });
 }
 
@@ -82,7 +83,6 @@ void consensus_segment_started(struct consensus *c)
 	restore_id_record(c);
 	identity_record(c);
 	upgrade_record(c);
-	versions_record(c);
 }
 
 /* --- New clusters --- */

@@ -1,22 +1,13 @@
 /*
  * upgrade: keeps a node from applying commands that its release does not understand, which would make it diverge unnoticed.
  *
- * Each set of commands has a version.  Two conditions precede the first command of a version:
- * - The leader knows that every member understands it (versions.c).  Commands wait meanwhile (requests/upgrade_wait.c).
- * - The log has the version's mark (keys/mark.h).  An older node rejects any message with the mark, and cannot apply later
- *   entries without it.  It also refuses a snapshot of that version.  A record in every segment, such as {"version":5}, stops
- *   an older node that is started on such a directory.
+ * Each set of commands has a version of the store.  The version's mark (keys/mark.h) precedes its first command in the log.  A
+ * release without that version cannot apply the mark or any later entry, and refuses a snapshot of that version.  A record in
+ * every segment, such as {"version":6}, stops such a release when it is started on the directory.
  *
- * The second condition alone keeps the replicas equal.  The first keeps the mark from locking a member out.  A member that
- * is locked out nevertheless is reported and stopped (requests/outdated.c).
- *
- * Versions 2, 4 and 5 wait for a command that needs them, so that a cluster can be downgraded until then.  For version 5,
- * that can be a batch.  Version 3 does not wait: the leader of an older cluster proposes it once all members understand it.
- * Its mark carries the cluster id, and precedes the marks of later versions.  A new cluster gets its id and its version
- * from one mark (identity.c).
- *
- * Version 6 changes only how clients under rights share the limits, so it waits for their first session or lease, also in a new
- * cluster (requests/client_shares.c).
+ * A new cluster starts at NODE_VERSION.  The leader of an older one raises it to NODE_BASE_VERSION, which the previous release
+ * understands too, as soon as a quorum has stated that version (versions.h).  A cluster without an id gets its id and its
+ * version from one mark (identity.c).  For any other, requests/upgrade_wait.c proposes the mark.
  */
 #include "lib/base/err.h"
 #include "lib/node/consensus/state.h"
@@ -46,9 +37,6 @@ void consensus_record_mark(struct consensus *c, struct wire_text entry)
 	if (!mark_parse(entry, &mark))
 		return;
 	require_version(c, mark.version);
-	/* Release 0.3.0 knows no record of its own version.  The record of the cluster id has that effect. */
-	if (mark.version == 3)
-		mark.version = 2;
 	if (c->upgrade.recorded >= mark.version)
 		return;
 	c->upgrade.recorded = mark.version;

@@ -1,4 +1,4 @@
-/* upgrade: the record that locks out older releases.  upgrade.c has the rules. */
+/* upgrade: the record that locks out the releases without the store's version.  upgrade.c has the rules. */
 #ifndef NODE_CONSENSUS_UPGRADE_H
 #define NODE_CONSENSUS_UPGRADE_H
 

@@ -1,37 +1,47 @@
-/* versions: the versions that the other members understand.  versions.c has the rules. */
+/*
+ * versions: learns which store version each other member understands, and refuses a member whose release is too old.
+ *
+ * A node states its version in the field `understands` of hello, hello_ok, status and status_ok.  Every release replies to
+ *
+ *     {"type":"status","msg_id":1,"understands":6}
+ *
+ * A node sends that query to each member at its start.  It repeats the query when a member returns whose version it does not
+ * know.  It forgets a version when the member is reported as down, or falls silent.
+ *
+ * A member is *refused* while it states a version below NODE_BASE_VERSION, or replies to the query without one.  The node drops
+ * the lines of a refused member, and sends it only the query, once per second.  For the protocol, that is a partition.
+ *
+ * Invariants:
+ * - Only a member's own statement refuses it, so a script that plays a peer need not reply to the query.  Until a reply
+ *   arrives, the marks keep the replicas equal (upgrade.c).
+ * - Nothing here is stored, and a refusal changes no file.
+ */
 #ifndef NODE_CONSENSUS_VERSIONS_H
 #define NODE_CONSENSUS_VERSIONS_H
 
 #include "lib/node/consensus/consensus.h"
 
-struct versions {
-	struct peer_version *peer;
-	size_t peers;
-	bool recorded;                  /* the log has a record of the table */
-	bool changed;                   /* the table differs from that record */
-	bool received;                  /* a peer has sent its table */
-	uint64_t share_due_ns;          /* when consensus_share_versions polls next; 0: it has not run */
-
-	/* For versions_allow_founding */
-	uint64_t founding_epoch;        /* the leadership in which this node has asked the initial members */
-	uint64_t founding_ns;           /* when it stops waiting for those outside a quorum */
-
-	/* For versions_allow_id */
-	uint64_t poll_due_ns;           /* when the members' versions are checked next */
-	bool has_news;                  /* a version has arrived since the last check */
+struct peer_version {
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	enum peer_release release;
+	bool is_new;                    /* it has neither been asked nor stated a supported version */
+	bool has_returned;              /* a line has arrived since its release became unknown */
+	bool may_be_old;                /* it may have restarted unseen, so a snapshot waits for its statement */
+	uint64_t asked_ns;
+	uint64_t awaited_ns;            /* when it was first asked after its return, or 0 */
+	uint64_t heard_ns;              /* when its last line arrived */
+	uint64_t report_ns;             /* the earliest time to log its refusal again */
 };
 
-/* Asks the initial members whose versions are unknown.  Returns true once the leader can choose the first version. */
-bool versions_allow_founding(struct consensus *);
-/* Polls the members from time to time.  Returns true if all of them understand version 3. */
-bool versions_allow_id(struct consensus *);
-/* True if a member has stated a version below that of a new cluster, or has replied without one. */
-bool versions_has_older_member(struct consensus *);
-/* Handles a message of the type `versions`. */
-void versions_receive(struct consensus *, const struct wire_line *);
-/* Loads a record of the log.  Returns false for a record of another kind. */
-bool versions_load(struct consensus *, struct wire_text json);
-/* Repeats the record in a new segment. */
-void versions_record(struct consensus *);
+struct versions {
+	struct peer_version peer[MEMBERS_MAX];  /* the other members, as of the last check */
+	uint32_t peers;
+	uint64_t check_ns;              /* when the next check is due */
+};
+
+/* Call it before the first message. */
+void versions_start(struct consensus *);
+/* The member may return with another release. */
+void versions_peer_down(struct consensus *, const char *name);
 
 #endif

@@ -21,12 +21,8 @@ enum { SPARED_FRACTION = 4 };
 uint64_t kv_droppable_bytes(const struct kv *kv)
 {
 	const struct sessions *sessions = &kv->sessions;
-	uint64_t bytes = sessions->reply_bytes + deletions_bytes(&kv->deletions, kv->applied);
 
-	if (kv->version >= 5)
-		return bytes + growth_session_bytes(kv, sessions->guarded);
-	/* The mark of version 5 shortens the dropped replies.  It also keeps stamped sessions from piling up further. */
-	return bytes + growth_dropped_bytes(kv) + growth_session_bytes(kv, sessions->stamp ? sessions->count : 0);
+	return sessions->reply_bytes + deletions_bytes(&kv->deletions, kv->applied) + growth_session_bytes(kv, sessions->guarded);
 }
 
 /* Chooses the form for the largest of the three parts. */

@@ -12,7 +12,7 @@ uint64_t growth_session_bytes(const struct kv *kv, uint64_t count)
 	return count ? count * SESSION_LINE_BYTES + kv->sessions.id_bytes * count / kv->sessions.count : 0;
 }
 
-uint64_t growth_dropped_bytes(const struct kv *kv)
+static uint64_t dropped_reply_bytes(const struct kv *kv)
 {
 	return kv->sessions.dropped * (kv->version >= 5 ? ABBREVIATED_BYTES : DROPPED_BYTES);
 }
@@ -31,7 +31,7 @@ uint64_t kv_snapshot_bytes(const struct kv *kv)
 	for (uint64_t index = kv->applied; index >= 10; index /= 10)
 		digits++;
 	return kv_data_bytes(kv) + kv->records.count * digits + kv->sessions.reply_bytes +
-	       deletions_bytes(&kv->deletions, kv->applied) + growth_session_bytes(kv, kv->sessions.count) + growth_dropped_bytes(kv);
+	       deletions_bytes(&kv->deletions, kv->applied) + growth_session_bytes(kv, kv->sessions.count) + dropped_reply_bytes(kv);
 }
 
 bool kv_grows(const struct kv *kv, struct wire_text body)

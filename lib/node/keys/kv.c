@@ -107,11 +107,6 @@ uint32_t kv_version(const struct kv *kv)
 	return kv->version;
 }
 
-bool kv_has_named_clients(const struct kv *kv)
-{
-	return kv->sessions.has_clients || kv->leases.has_clients;
-}
-
 uint64_t kv_sessions(const struct kv *kv)
 {
 	return kv->sessions.count;

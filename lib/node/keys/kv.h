@@ -34,7 +34,6 @@
 #include <stdint.h>
 
 enum {
-	KV_FOUNDING_VERSION = 5,                /* of a new cluster */
 	KV_SHARES_VERSION = 6,                  /* divides the limits on sessions and leases among the clients */
 	KV_SESSION_ID_BYTES_MAX = 64,
 	KV_ANSWERS_KEPT = 16,                   /* of a session */
@@ -110,9 +109,6 @@ struct kv_places { uint32_t key, key_len, value, value_len, needs, needs_len; };
 struct wire_line;
 struct kv_class kv_classify_line(const struct wire_line *, struct kv_places *, const char **error);
 
-/* Returns the name of what needs the version of this request, such as `lease`, or `add` in a txn. */
-struct wire_text kv_newest_feature(struct wire_text body);
-
 /* Can this write make the state larger, apart from its session?  Deletes, reads and renewals cannot. */
 bool kv_grows(const struct kv *, struct wire_text body);
 /* The bytes of a snapshot that the entry `drop_replies` can free (drop_replies.c). */
@@ -138,8 +134,6 @@ void kv_drop_idle_replies_prepare(const struct kv *, uint64_t idle_index, struct
  * 6: likewise.  Each client has a share of the sessions (session_shares.c) and of the leases (lease_shares.c).
  */
 uint32_t kv_version(const struct kv *);
-/* True if this process has seen a session or a lease of a client under rights.  It is not part of the state. */
-bool kv_has_named_clients(const struct kv *);
 
 /*
  * Indexes in requests, replies, changes and snapshots are log indexes plus this offset, which a restore and each batch

@@ -75,7 +75,6 @@ struct lease *lease_new(struct kv *kv, struct wire_text name, uint64_t ttl_ms, u
 	*(lease->older ? &lease->older->newer : &leases->oldest) = lease;
 	leases->newest = lease;
 	leases->count++;
-	leases->has_clients |= has_client_prefix(name);
 	lease->share = shares_open(&leases->shares, client_id_of(name));
 	shares_add(&leases->shares, lease->share, SHARE_COUNT, 1);
 	table_add(&leases->table, hash_of(kv, name), lease);

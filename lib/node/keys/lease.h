@@ -56,7 +56,6 @@ struct leases {
 	struct lease *oldest, *newest;
 	uint64_t count, idle;                   /* all leases; the idle ones */
 	struct shares shares;
-	bool has_clients;                       /* not replicated: see kv_has_named_clients */
 	uint64_t bound_count;                   /* of all their keys */
 	uint64_t waiting_bytes;                 /* of the lock's name, summed over the waiting leases */
 	uint64_t since;                         /* the index of the last takeover entry, or 0 */

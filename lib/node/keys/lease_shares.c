@@ -28,7 +28,6 @@ bool lease_admit(struct kv *kv, struct wire_text name, struct buf *answer)
 {
 	const struct share *share;
 
-	kv->leases.has_clients |= has_client_prefix(name);
 	if (kv->leases.count < KV_LEASES_MAX)
 		return true;
 	share = shares_find(&kv->leases.shares, client_id_of(name));

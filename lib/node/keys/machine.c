@@ -143,6 +143,6 @@ const struct machine kv_machine = {
 	.classify = classify, .classify_line = classify_line, .apply = apply, .expect = expect, .read = read_now, .ready = ready,
 	.snapshot_begin = snapshot_begin, .snapshot_next = snapshot_next, .snapshot_abandon = snapshot_abandon,
 	.reset = reset, .load = load, .loaded = loaded,
-	.store = store, .version = version, .newest = kv_newest_feature,
+	.store = store, .version = version,
 	.status = status, .close = close_kv,
 };

@@ -13,6 +13,8 @@
 
 #define MARK_BEGIN "[\"version\","
 
+constexpr unsigned MARK_ID_VERSION = 3;         /* the first version with a cluster id */
+
 struct mark {
 	uint64_t version;
 	bool has_id;
@@ -28,9 +30,9 @@ static inline bool mark_parse(struct wire_text entry, struct mark *mark)
 	if (!WIRE_TAKE(&w, MARK_BEGIN) || !wire_take_u64(&w, &mark->version))
 		return false;
 	if (WIRE_TAKE(&w, "]"))
-		return mark->version == 2 || mark->version >= 4;
+		return mark->version >= 2 && mark->version != MARK_ID_VERSION;
 	mark->has_id = true;
-	return mark->version >= 3 && WIRE_TAKE(&w, ",") && wire_take_u64(&w, &mark->id) && WIRE_TAKE(&w, ",") &&
+	return mark->version >= MARK_ID_VERSION && WIRE_TAKE(&w, ",") && wire_take_u64(&w, &mark->id) && WIRE_TAKE(&w, ",") &&
 	       wire_take_u64(&w, &mark->jump);
 }
 

@@ -30,7 +30,6 @@ struct request {
 	bool with_index;                /* of read: the answer has the index of the last change */
 	bool second;                    /* applying it raises the store from version 1 to 2 */
 	uint8_t version;                /* of the store, that its log entry needs */
-	const char *feature;            /* the name of what needs that version; NULL: its type */
 	struct wire_value outline;      /* of txn, if is_single_pass */
 	bool brief;                     /* of txn: the reply has only the operations that return something */
 	const char *ttl_fault;          /* refuses a new request; an older leader may have logged one, and ignored its `ttl` */
@@ -82,12 +81,10 @@ const char *request_parse_key(struct request *, const struct request_source *);
 const char *request_parse_key_field(struct request *, const struct wire_value *field);
 
 /* Notes that a feature of the request needs this version of the store. */
-static inline void request_needs_version(struct request *q, uint8_t version, const char *feature)
+static inline void request_needs_version(struct request *q, uint8_t version)
 {
-	if (version > q->version) {
+	if (version > q->version)
 		q->version = version;
-		q->feature = feature;
-	}
 }
 
 /* NULL, or a clause for error 12 and then only the type is to be used.  To be released in any case. */

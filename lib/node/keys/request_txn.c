@@ -10,17 +10,17 @@ static void classify(struct request *q)
 		const struct op_row *row = &op_rows[op->kind];
 
 		q->reads_only &= !op_changes(op);
-		request_needs_version(q, row->version, row->name.p);
+		request_needs_version(q, row->version);
 		if (op->kind == OP_TTL && op->number > (int64_t)KV_TTL_MS_4_MAX)
-			request_needs_version(q, 5, WIRE_LONG_TTL);
+			request_needs_version(q, 5);
 		if (op->kind == OP_APPEND)
 			q->appends_deep |= request_is_too_deep_to_append(op->value);
 	}
 	q->second = q->version >= 2 && (!q->reads_only || q->seq);
 	if (q->ops.count > KV_TXN_OPS_3_MAX)
-		request_needs_version(q, 4, "txn of more than 1000 operations");
+		request_needs_version(q, 4);
 	if (q->brief)
-		request_needs_version(q, 4, "brief");
+		request_needs_version(q, 4);
 }
 
 static const char *parse_txn(struct request *q, const struct request_source *source)

@@ -306,7 +306,6 @@ struct session *session_new(struct sessions *sessions, const char *name, uint64_
 	link_newest(sessions, s);
 	sessions->count++;
 	sessions->id_bytes += len;
-	sessions->has_clients |= has_client_prefix(session_id(s));
 	return s;
 }
 

@@ -65,7 +65,6 @@ struct sessions {
 	bool abbreviates;                       /* session_write uses version 5's short form for dropped replies */
 	bool strict;                            /* version 3: stamps count; long answers evict no session */
 	bool is_divided;                        /* version 6: each session has a share */
-	bool has_clients;                       /* not replicated: see kv_has_named_clients */
 	struct shares shares;
 	uint64_t stamp, forgotten;              /* the greatest stamp of all sessions, and of those that are gone */
 	const struct session *busy;             /* its request is being applied, so it stays; or NULL */

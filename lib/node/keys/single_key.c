@@ -32,9 +32,9 @@ static void parse_key_ttl(struct request *q, const struct wire_value *ttl)
 		return;
 	}
 	q->ttl_ms = ttl_ms;
-	request_needs_version(q, 4, "ttl");
+	request_needs_version(q, 4);
 	if (ttl_ms > KV_TTL_MS_4_MAX)
-		request_needs_version(q, 5, WIRE_LONG_TTL);
+		request_needs_version(q, 5);
 }
 
 static const char *parse_value(const struct wire_value *value, struct wire_text *out, const char *missing)

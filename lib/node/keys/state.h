@@ -83,9 +83,8 @@ void version_write(const struct kv *, struct buf *lines);
 __attribute__((warn_unused_result))
 bool version_load(struct kv *, struct wire_text line, uint64_t *newest);
 
-/* About how many bytes of a snapshot this many sessions take without their replies, and how many the dropped replies take. */
+/* About how many bytes of a snapshot this many sessions take without their replies. */
 uint64_t growth_session_bytes(const struct kv *, uint64_t count);
-uint64_t growth_dropped_bytes(const struct kv *);
 
 /* Parses `prefix`, `after` and `limit`. */
 const char *list_parse(struct request *, const struct request_source *);

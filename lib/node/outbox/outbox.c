@@ -123,26 +123,32 @@ struct buf *outbox_begin(struct outbox *o, const char *dest, bool after_flush)
 	return begin_line(o, after_flush ? buffer_after_flush(o) : &o->ready, wire_text_of(dest));
 }
 
-static void complete_message(struct outbox *o)
+static void discard_line(struct outbox *o)
+{
+	o->line_buffer->len = o->line_start;
+	o->line_buffer = nullptr;
+}
+
+/* Returns false if it has discarded the message. */
+static bool complete_message(struct outbox *o)
 {
 	struct buf *b = o->line_buffer;
 
 	assert(b);
+	if (o->hooks->is_refused(o->env->node, o->line_dest)) {
+		discard_line(o);
+		return false;
+	}
 	links_hurry_notice(o, o->line_dest);
 	o->hooks->put_common_fields(o->env->node, o->line_dest, b);
 	wire_end(b);
+	return true;
 }
 
 void outbox_end(struct outbox *o)
 {
-	complete_message(o);
-	keep_or_drop_line(o);
-}
-
-static void discard_line(struct outbox *o)
-{
-	o->line_buffer->len = o->line_start;
-	o->line_buffer = NULL;
+	if (complete_message(o))
+		keep_or_drop_line(o);
 }
 
 void outbox_end_commit_notice(struct outbox *o)
@@ -161,7 +167,8 @@ void outbox_ship(struct outbox *o, const struct shipment *shipment)
 	struct buf *b = o->line_buffer;
 	struct wire_text line;
 
-	complete_message(o);
+	if (!complete_message(o))
+		return;
 	line = (struct wire_text){ b->at + o->line_start, b->len - o->line_start - 1 };
 	if (links_pass(o, o->line_dest, shipment, line, b != &o->ready))
 		keep_or_drop_line(o);

@@ -40,6 +40,8 @@ struct outbox_hooks {
 	void (*put_common_fields)(struct node *, const char *dest, struct buf *message);
 	/* The incomplete messages of a member have a limit of their own.  Those of all other senders share one. */
 	bool (*is_member)(struct node *, const char *name);
+	/* The messages to a refused peer are dropped. */
+	bool (*is_refused)(struct node *, const char *name);
 };
 
 struct outbox *outbox_new(const struct node_env *, const struct outbox_hooks *, const struct storage *);
@@ -136,7 +138,7 @@ struct outbox_forward {
 	uint64_t process;               /* a random id of this process, which the reply repeats */
 	uint64_t number;                /* of the request, unique within that process */
 	struct wire_text body;
-	bool needs_version_4;           /* an older leader must not run it: see requests/forward.c */
+	bool needs_version_4;           /* a leader that ignores its new fields must not run it: see requests/forward.c */
 };
 
 void outbox_forward(struct outbox *, const struct outbox_forward *);

@@ -165,9 +165,6 @@ static bool admit_write(struct requests *r, const struct origin *from, uint8_t v
 	r->env->counters->writes++;
 	if (duplicate_attach(r, from, body))
 		return false;
-	/* Release 0.1.0 rejects a line of this length, unless it runs with a greater --line-max. */
-	if (version == 1 && body.len > NODE_LINE_LEAST_BYTES && r->env->options->line_max == NODE_LINE_BYTES)
-		version = 2;
 	write.version = version == 1 || cluster_has_version(r->apply, version) ? 0 : version;
 	if (!accepts_writes(r) || unrouted_has_write_of(r, from) || write.version || upgrade_wait_has_write_of(r, from)) {
 		defer_write(r, &write, body);

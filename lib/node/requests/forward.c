@@ -9,11 +9,11 @@
  * number of a process once (forward_receive.c).  `process` is chosen at random when a node starts, so a node also
  * ignores the replies to its earlier processes.
  *
- * Releases without `process` detect a duplicate by the number alone.  For them, and for processes that the leader has
- * evicted from its table, numbers start from the clock: those of a later process are greater, unless the clock was set
- * back.  In lockstep both values come from the lines' time, which never goes back.
+ * For a process that it has evicted from its table, a leader detects a duplicate by the number alone.  So numbers start
+ * from the clock: those of a later process are greater, unless the clock was set back.
+ * In lockstep both values come from the lines' time, which never goes back.
  *
- * An older leader would ignore the `ttl` of a write.  So until the mark of version 4, such a request is sent as
+ * A leader that this node has yet to refuse may ignore the `ttl` of a write.  So until the mark of version 4, it is sent as
  * {"id":7,"body":{"type":"version_4"},"version_4":{...}}, which that leader refuses as unknown.
  *
  * The request of a client under rights also has the field `client`, a hash of its name, by which the leader divides its queues.
@@ -40,7 +40,6 @@
 #include "lib/node/requests/overtake.h"
 #include "lib/node/requests/progress.h"
 #include "lib/node/requests/unrouted.h"
-#include "lib/node/requests/upgrade_wait.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -290,7 +289,7 @@ void forward_complete(struct requests *r, uint64_t number, struct wire_text repl
 	if (!reply.len) {
 		unrouted_pause(r);
 		unrouted_push(r, &from, waiting_body(w));
-	} else if (!upgrade_wait_explain_refusal(r, &from, waiting_body(w), reply)) {
+	} else {
 		outbox_reply(r->outbox, &from, (struct wire_text){ reply.p + 1, reply.len - 2 });
 	}
 	queue_pop_done(queue);

@@ -9,7 +9,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/requests/progress.h"
-#include "lib/node/requests/upgrade_wait.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -109,7 +108,7 @@ static struct joiner *add(struct joiners *all, const char *name)
 	j = &all->joiner[all->count++];
 	*j = (struct joiner){ .asked_ns = r->env->now_ns, .replied_ns = r->env->now_ns };
 	snprintf(j->name, sizeof(j->name), "%s", name);
-	consensus_ask_version(r->consensus, name);
+	consensus_ask_status(r->consensus, name);
 	return j;
 }
 
@@ -133,7 +132,7 @@ bool joiner_is_fit(struct joiners *all, const char *name, uint64_t deadline_ns, 
 	if (!j)
 		return false;
 	if (now_ns - j->asked_ns >= silence / 8) {
-		consensus_ask_version(r->consensus, name);
+		consensus_ask_status(r->consensus, name);
 		j->asked_ns = now_ns;
 	}
 	/* A node is silent while it loads a large snapshot, so allow it more time. */
@@ -212,22 +211,18 @@ bool joiner_receive_status(struct joiners *all, const struct wire_line *line)
 {
 	const struct requests *r = all->requests;
 	struct joiner *j = find(all, line->src);
-	bool status = wire_text_is(line->type, "status_ok");
-	uint64_t version = status ? consensus_note_version(r->consensus, line) : 0;
 
 	if (!j)
 		return false;
 	j->replied_ns = r->env->now_ns;
 	*j->why = '\0';
-	if (!status)
+	if (!wire_text_is(line->type, "status_ok"))
 		return true;
 	/* Do not check a learner: its log may so far reach only to an old configuration. */
 	if (!j->is_fit && consensus_membership(r->consensus, j->name) == NOT_A_MEMBER)
 		check_cluster(r, j, line);
-	if (!*j->why && version < upgrade_wait_needed_version(r))
-		snprintf(j->why, sizeof(j->why),
-			 "node '%s' runs an older release that cannot apply this cluster's log: upgrade it first",
-			 j->name);
+	if (!*j->why && consensus_stated_release(line) == RELEASE_REFUSED)
+		snprintf(j->why, sizeof(j->why), "node '%s' " CONSENSUS_REFUSED_RELEASE, j->name);
 	j->is_fit |= !*j->why;
 	return true;
 }

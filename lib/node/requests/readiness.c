@@ -105,7 +105,6 @@ static uint64_t poll_id_at_now(const struct requests *r)
 	return FIRST_POLL_ID + r->env->now_ns / MS;
 }
 
-/* Every release replies to `status`. */
 static void poll_voters(struct requests *r)
 {
 	struct readiness *self = r->readiness;

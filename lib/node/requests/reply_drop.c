@@ -15,7 +15,7 @@
  *
  * Writes wait during a round:
  *
- * 1. The leader raises the cluster to version 5, if necessary, and proposes the entry.
+ * 1. The leader proposes the entry.
  * 2. It waits until the entry is applied.
  * 3. If a write has started the round, it waits until that write fits, or until the disks and the followers' reports have
  *    had time to show the effect.
@@ -26,7 +26,6 @@
 #include "lib/node/requests/reply_drop.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/requests/upgrade_wait.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -42,7 +41,7 @@ static const uint64_t MINUTE_NS = 60 * UINT64_C(1000000000);
 enum {
 	IDLE_MINUTES = 5,
 	DROP_VERSION = 5,
-	LOG_BYTES = 512,                /* of the mark and the entry */
+	LOG_BYTES = 512,                /* of the entry */
 };
 
 enum phase { IDLE, PROPOSING, APPLYING, SETTLING };
@@ -59,7 +58,6 @@ struct reply_drop {
 	uint64_t follower_check_ns;     /* the earliest time to count the idle replies again */
 	uint64_t applied[IDLE_MINUTES + 1];     /* the applied index once per minute, oldest first */
 	uint64_t sample_ns;             /* when the next of those is due */
-	uint64_t warn_ns;
 	uint64_t report_ns;             /* the earliest time to log the next round */
 };
 
@@ -100,7 +98,7 @@ static int64_t droppable_bytes(const struct requests *r)
 	const struct kv *keys = apply_keys(r->apply);
 	uint64_t bytes;
 
-	if (!keys || !view_can_propose(r->view) || r->env->now_ns < drop->retry_ns)
+	if (!keys || kv_version(keys) < DROP_VERSION || !view_can_propose(r->view) || r->env->now_ns < drop->retry_ns)
 		return 0;
 	if (drop->epoch == r->view->epoch && apply_index(r->apply) < drop->index)
 		return 0;
@@ -199,21 +197,6 @@ static void fail_round(struct requests *r)
 	end_round(r);
 }
 
-static void raise_version(struct requests *r)
-{
-	struct reply_drop *drop = r->reply_drop;
-	struct peer_version outdated;
-
-	if (upgrade_wait_raise(r, DROP_VERSION, drop->started_ns, &outdated))
-		return;
-	if (r->env->now_ns >= drop->warn_ns) {
-		drop->warn_ns = r->env->now_ns + WARN_EVERY_NS;
-		warn("node '%s' cannot drop stored replies to free %s, because node '%s' is not known to support "
-		     "that: upgrade and start that node", r->env->id, scarce_resource(r), outdated.name);
-	}
-	fail_round(r);
-}
-
 static void propose(struct requests *r)
 {
 	struct reply_drop *drop = r->reply_drop;
@@ -279,8 +262,6 @@ static void turn(struct requests *r)
 		end_round(r);
 	} else if (r->env->now_ns - drop->started_ns >= r->env->options->request_timeout_ns / 2) {
 		fail_round(r);
-	} else if (drop->phase == PROPOSING && !cluster_has_version(r->apply, DROP_VERSION)) {
-		raise_version(r);
 	} else if (drop->phase == PROPOSING) {
 		propose(r);
 	} else if (drop->phase == APPLYING && apply_index(r->apply) >= drop->index) {

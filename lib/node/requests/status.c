@@ -143,6 +143,7 @@ json_t *requests_status(struct requests *r)
 	if (apply_is_outvoted(r->apply))
 		json_object_set_new(status, "outvoted", json_true());
 	add_unless_empty(status, "outsiders", consensus_outsiders(r->consensus));
+	add_unless_empty(status, "outdated", consensus_refused_members(r->consensus));
 	apply_put_status(r->apply, status);
 	client_shares_put_status(r, status);
 	json_object_set_new(status, "counters", counters(r->env->counters));

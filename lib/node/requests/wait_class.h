@@ -22,7 +22,6 @@
 	X(overtaking) \
 	X(protocol_requests) \
 	X(upgrade_wait) \
-	X(outdated) \
 	X(client_shares) \
 	X(reply_drop) \
 	X(reads) \

@@ -231,10 +231,10 @@ static void survey(struct sources *all)
 
 /* --- Clusters --- */
 
-/* A directory without damage and without the record is from a release without ids. */
-static bool is_legacy(const struct source *s)
+/* A directory without damage and without the record is older than cluster ids. */
+static bool has_no_id(const struct source *s)
 {
-	return s->cluster_id == IDENTITY_LEGACY && !s->facts->holes;
+	return s->cluster_id == IDENTITY_NONE && !s->facts->holes;
 }
 
 static bool have_other_members(const struct source *a, const struct source *b)
@@ -251,7 +251,7 @@ static bool contradicts(const struct source *s, const struct source *known)
 		return true;
 	if (identity_is_id(s->cluster_id) && identity_is_id(known->cluster_id))
 		return s->cluster_id != known->cluster_id;
-	if (is_legacy(s) && known->cluster_id % 2)
+	if (has_no_id(s) && known->cluster_id % 2)
 		return true;
 	return have_other_members(s, known);
 }

@@ -256,7 +256,7 @@ void damaged_receive(struct node *node, const struct wire_line *line)
 	struct origin from = { .src = line->src, .msg_id = line->msg_id.json };
 
 	/* Only nodes send this field.  A leader that has joined later is known in no other way. */
-	if (line->in_reply_to.kind == WIRE_ABSENT && node_sender(line) != IDENTITY_LEGACY)
+	if (line->in_reply_to.kind == WIRE_ABSENT && node_sender(line) != IDENTITY_NONE)
 		add_peer(node->damaged, line->src);
 	if (wire_text_is(line->src, node->damaged->leader))
 		evidence_receive(node->damaged->evidence, line);

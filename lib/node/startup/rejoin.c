@@ -120,7 +120,7 @@ static void review_old_files(struct node *node)
 	else if (r->old.since_s != ASIDE_UNFINISHED || r->is_demoted)
 		start_deleting(node, "it needs the room");
 	else if (*leader)
-		consensus_ask_version(node->consensus, leader);
+		consensus_ask_status(node->consensus, leader);
 }
 
 /* A status shows the newest configuration.  It is committed once the same leader has committed all that it had then. */

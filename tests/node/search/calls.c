@@ -404,16 +404,14 @@ static bool has_ambiguous_entry(const struct call *c)
 	return false;
 }
 
-/* At a leader, a read comes after the earlier writes of its client.  So does a write, unless those wait for version 2. */
+/* At a leader, a read or a write comes after the earlier writes of its client. */
 static void judge_order(size_t i)
 {
 	const struct call *write = calls[i];
-	bool is_plain = is_one_of(write->request, "write cas delete") && !field(write->request, "needs") &&
-			!(set.small && strlen(json_text(write->request)) > 7000);
 
 	while (++i < call_count && calls[i]->low < write->entry) {
 		const struct call *c = calls[i];
-		uint64_t at = c->read_at ? c->read_at : is_plain ? c->entry : 0;
+		uint64_t at = c->read_at ? c->read_at : c->entry;
 
 		if (c->node == write->node && !strcmp(c->client, write->client) && write->reign &&
 		    c->reign == write->reign && at && at < write->entry && !has_ambiguous_entry(c) && !has_ambiguous_entry(write))

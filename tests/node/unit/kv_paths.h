@@ -54,7 +54,7 @@ static inline void compare_txns(const struct request *fast, const struct request
 	assert(same_text(fast->stamp.json, spaced->stamp.json) && same_text(fast->needs, spaced->needs));
 	assert(same_text(fast->lease_name.json, spaced->lease_name.json) && same_text(fast->lease_id.json, spaced->lease_id.json));
 	assert(fast->brief == spaced->brief && fast->reads_only == spaced->reads_only && fast->appends_deep == spaced->appends_deep);
-	assert(fast->second == spaced->second && fast->version == spaced->version && same_string(fast->feature, spaced->feature));
+	assert(fast->second == spaced->second && fast->version == spaced->version);
 	assert(fast->ops.count == spaced->ops.count);
 	for (uint32_t i = 0; i < fast->ops.count; i++)
 		compare_ops(&fast->ops.at[i], &spaced->ops.at[i]);

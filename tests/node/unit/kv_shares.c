@@ -182,9 +182,7 @@ static void the_leases_are_one_total_until_the_mark_of_version_6(void **state)
 	(void)state;
 	start(&m, 5);
 	assert_int_equal(leak(&m, ""), KV_LEASES_MAX);
-	assert_false(kv_has_named_clients(m.kv));
 	assert_string_equal(lease(&m, "@b/", 0), NO_LEASES);
-	assert_true(kv_has_named_clients(m.kv));
 	assert_true(kv_lease_shortage(m.kv).refuses_all);
 	apply(&m, MARK_6);
 	assert_string_equal(lease(&m, "", KV_LEASES_MAX), NO_LEASES);

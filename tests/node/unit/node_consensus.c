@@ -1,5 +1,6 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/consensus: the view, refusals, the cluster's identity, postponed elections, and the runtime's records. */
+#include "lib/node/keys/mark.h"
 #include "tests/node/unit/node_rig.h"
 
 static const struct consensus_view *view;
@@ -236,10 +237,6 @@ static void a_new_cluster_serves_only_after_its_id_is_committed(void **state)
 	assert_false(consensus_can_forward(node.consensus));
 	elect("n1");
 	consensus_propose_cluster_id(node.consensus, 0);
-	assert_int_equal(storage_last_index(node.storage), 0);
-	consensus_note_version(node.consensus, line_from("n2", "{'type':'hello','understands':5}"));
-	consensus_note_version(node.consensus, line_from("n3", "{'type':'hello','understands':5}"));
-	consensus_propose_cluster_id(node.consensus, 0);
 	consensus_propose_cluster_id(node.consensus, 0);
 	assert_int_equal(storage_last_index(node.storage), 1);
 	assert_false(view_can_propose(view));
@@ -260,21 +257,62 @@ static void messages_that_are_not_the_protocols_are_left_to_the_caller(void **st
 	assert_false(consensus_receive_notice(node.consensus, line_from("c1", "{'type':'read'}")));
 }
 
-static void a_member_is_outdated_until_it_states_its_version(void **state)
+static void a_cluster_without_an_id_gets_one_when_a_quorum_has_stated_the_base_version(void **state)
 {
-	struct peer_version found;
+	struct mark mark;
+
+	(void)state;
+	start_with((struct setup){ .founding = true });
+	consensus_admits(node.consensus, line_from("n3", "{'type':'append'}"), true, true);
+	assert_int_equal(view->cluster_id, IDENTITY_NONE);
+	elect("n1");
+	peer_states_version("n2", NODE_BASE_VERSION - 1);
+	consensus_propose_cluster_id(node.consensus, 0);
+	assert_int_equal(storage_last_index(node.storage), 0);
+	peer_states_version("n3", NODE_BASE_VERSION);
+	rig.disk_is_full = true;
+	consensus_propose_cluster_id(node.consensus, 0);
+	assert_int_equal(storage_last_index(node.storage), 0);
+	rig.disk_is_full = false;
+	consensus_propose_cluster_id(node.consensus, 0);
+	assert_true(mark_parse(storage_entry(node.storage, 1), &mark));
+	assert_int_equal(mark.version, NODE_BASE_VERSION);
+	assert_true(identity_is_id(mark.id) && mark.id % 2 == 0);
+}
+
+static void only_its_own_statement_refuses_a_member(void **state)
+{
+	static const char *const harmless[] = {
+		"{'type':'hello'}", "{'type':'status','msg_id':1}", "{'type':'error','code':11,'in_reply_to':1}",
+		"{'type':'status_ok','fragments':true,'in_reply_to':2}",
+	};
 
 	(void)state;
 	start();
-	consensus_note_version(node.consensus, line_from("n2", "{'type':'status_ok','understands':2}"));
-	assert_true(consensus_find_outdated(node.consensus, 2, SECOND, &found));
-	assert_true(consensus_find_outdated(node.consensus, 2, SECOND, &found));
-	assert_string_equal(found.name, "n3");
-	expect_sent("n3", "{'type':'status'}");
-	expect_nothing_sent("n3");
-	expect_nothing_sent("n2");
-	consensus_note_version(node.consensus, line_from("n3", "{'type':'status_ok','understands':3}"));
-	assert_false(consensus_find_outdated(node.consensus, 2, SECOND, &found));
+	for (size_t i = 0; i < sizeof(harmless) / sizeof(*harmless); i++)
+		assert_true(consensus_admits_release(node.consensus, line_from("n2", "%s", harmless[i])));
+	assert_true(consensus_admits_release(node.consensus, line_from("c1", "{'type':'status_ok','in_reply_to':1}")));
+	assert_false(consensus_admits_release(node.consensus, line_from("n2", "{'type':'status_ok','in_reply_to':1}")));
+	assert_false(consensus_admits_release(node.consensus, line_from("n2", "{'type':'hello'}")));
+	assert_true(consensus_refuses(node.consensus, "n2"));
+	peer_states_version("n2", NODE_BASE_VERSION);
+	assert_false(consensus_refuses(node.consensus, "n2"));
+}
+
+static void a_peer_that_returns_and_states_no_version_gets_a_snapshot_after_an_election_timeout(void **state)
+{
+	(void)state;
+	start();
+	assert_true(consensus_may_send_snapshot(node.consensus, "n2"));
+	consensus_receive_notice(node.consensus, line_from("net", "{'type':'peer_down','node':'n2'}"));
+	pass_time(SECOND);
+	assert_false(consensus_may_send_snapshot(node.consensus, "n2"));
+	expect_sent("n2", "{'type':'status'}");
+	consensus_admits_release(node.consensus, line_from("n2", "{'type':'append_ok'}"));
+	pass_time(SECOND);
+	assert_false(consensus_may_send_snapshot(node.consensus, "n2"));
+	pass_time(node.env.options->election_min_ns);
+	assert_true(consensus_may_send_snapshot(node.consensus, "n2"));
 }
 
 /* --- Postponed elections --- */
@@ -492,7 +530,9 @@ int main(void)
 		NODE_TEST(an_empty_node_adopts_a_cluster_id_only_from_a_sender_that_is_alive),
 		NODE_TEST(a_new_cluster_serves_only_after_its_id_is_committed),
 		NODE_TEST(messages_that_are_not_the_protocols_are_left_to_the_caller),
-		NODE_TEST(a_member_is_outdated_until_it_states_its_version),
+		NODE_TEST(a_cluster_without_an_id_gets_one_when_a_quorum_has_stated_the_base_version),
+		NODE_TEST(only_its_own_statement_refuses_a_member),
+		NODE_TEST(a_peer_that_returns_and_states_no_version_gets_a_snapshot_after_an_election_timeout),
 		NODE_TEST(a_flushing_minority_postpones_the_election_only_after_three_timeouts),
 		NODE_TEST(a_node_with_a_slow_disk_obeys_the_first_notice),
 		NODE_TEST(a_flushing_majority_of_this_cluster_postpones_the_election),

@@ -113,28 +113,20 @@ static void a_node_outside_any_cluster_refuses_requests_immediately(void **state
 	expect_error("c1", WIRE_UNAVAILABLE);
 }
 
-static void peer_states_version(const char *peer)
-{
-	const struct wire_line *line = line_from(peer, "{'type':'status_ok','in_reply_to':1,'understands':3}");
-
-	assert_true(requests_receive_status(node.requests, line));
-	settle();
-}
-
-static void a_command_of_version_2_waits_for_the_members_and_the_version_mark(void **state)
+static void a_command_of_a_later_version_waits_for_a_quorum_and_the_mark(void **state)
 {
 	(void)state;
 	start("n1");
-	request("c1", LEASE);
-	expect_sent("n2", "{'type':'status'}");
-	peer_states_version("n2");
-	assert_int_equal(storage_last_index(node.storage), 0);
-	peer_states_version("n3");
+	apply_entry(TEXT("[\"version\",3,7,0]"));
+	request("c1", "{'type':'write','key':'k','value':1,'ttl':1000}");
 	assert_int_equal(storage_last_index(node.storage), 1);
-	assert_text_equal(storage_entry(node.storage, 1), TEXT(KV_COMMAND_VERSION));
+	peer_states_version("n2", NODE_BASE_VERSION);
+	settle();
+	assert_int_equal(storage_last_index(node.storage), 2);
+	assert_text_equal(storage_entry(node.storage, 2), TEXT("[\"version\",6]"));
 	commit_and_settle();
 	commit_and_settle();
-	expect_sent("c1", "{'type':'lease_ok'}");
+	expect_sent("c1", "{'type':'write_ok'}");
 }
 
 /* --- Entries that are lost --- */
@@ -405,7 +397,7 @@ int main(void)
 		NODE_TEST(a_leader_holds_writes_while_its_disk_is_hung),
 		NODE_TEST(a_write_without_disk_space_is_refused_and_not_proposed),
 		NODE_TEST(a_node_outside_any_cluster_refuses_requests_immediately),
-		NODE_TEST(a_command_of_version_2_waits_for_the_members_and_the_version_mark),
+		NODE_TEST(a_command_of_a_later_version_waits_for_a_quorum_and_the_mark),
 		NODE_TEST(a_truncated_write_is_indefinite_and_never_gets_the_result_of_another_entry),
 		NODE_TEST(a_replaced_entry_makes_only_its_own_write_indefinite),
 		NODE_TEST(a_received_snapshot_makes_the_writes_that_it_covers_indefinite),

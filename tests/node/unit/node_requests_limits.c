@@ -88,19 +88,7 @@ static void a_protocol_request_expires_as_indefinite_and_gets_no_late_reply(void
 	expect_nothing_sent("c1");
 }
 
-static void a_command_that_waits_for_the_version_mark_expires_as_definite(void **state)
-{
-	(void)state;
-	start("n1");
-	consensus_note_version(node.consensus, line_from("n2", "{'type':'hello','understands':3}"));
-	consensus_note_version(node.consensus, line_from("n3", "{'type':'hello','understands':3}"));
-	request("c1", LEASE);
-	expect_expiry("c1", TIMEOUT_NS, WIRE_UNAVAILABLE);
-	commit_and_settle();
-	assert_int_equal(storage_last_index(node.storage), 1);
-}
-
-static void a_command_of_version_2_is_refused_early_if_a_member_stays_silent(void **state)
+static void a_command_of_version_2_is_refused_early_if_no_quorum_states_its_version(void **state)
 {
 	(void)state;
 	start("n1");
@@ -434,8 +422,7 @@ int main(void)
 		NODE_TEST(a_forwarded_write_expires_as_indefinite_and_gets_no_late_reply),
 		NODE_TEST(the_write_of_a_peer_expires_as_indefinite),
 		NODE_TEST(a_protocol_request_expires_as_indefinite_and_gets_no_late_reply),
-		NODE_TEST(a_command_that_waits_for_the_version_mark_expires_as_definite),
-		NODE_TEST(a_command_of_version_2_is_refused_early_if_a_member_stays_silent),
+		NODE_TEST(a_command_of_version_2_is_refused_early_if_no_quorum_states_its_version),
 		NODE_TEST(an_unconfirmed_read_expires_as_definite_and_gets_no_late_reply),
 		NODE_TEST(a_read_that_expires_does_not_block_a_later_one),
 		NODE_TEST(a_watch_and_a_backup_expire_as_definite_at_the_barrier),

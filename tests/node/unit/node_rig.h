@@ -119,8 +119,13 @@ static inline bool on_is_member(struct node *n, const char *name)
 	return *name == 'n';
 }
 
+static inline bool on_is_refused(struct node *, const char *)
+{
+	return false;
+}
+
 static const struct outbox_hooks recording_outbox_hooks = {
-	.put_common_fields = on_put_common_fields, .is_member = on_is_member,
+	.put_common_fields = on_put_common_fields, .is_member = on_is_member, .is_refused = on_is_refused,
 };
 
 static inline void on_stepped(struct node *n, const struct stepped *step)
@@ -450,6 +455,11 @@ static inline bool receive_snapshot(uint64_t index, int value)
 	buf_release(&file);
 	buf_release(&string);
 	return apply_store_chunk(node.apply, index, 0, true);
+}
+
+static inline void peer_states_version(const char *peer, int version)
+{
+	consensus_admits_release(node.consensus, line_from(peer, "{'type':'status_ok','in_reply_to':1,'understands':%d}", version));
 }
 
 #endif
