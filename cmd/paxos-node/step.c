@@ -85,7 +85,6 @@ static void report_step(struct paxos_driver *d, const struct paxos_in *in, const
 		.config_changed = out->config_changed,
 		.transfer_failed = out->transfer_failed,
 		.leads = role == PAXOS_IS_LEADER,
-		.from_leader = is_from_current_leader(m, &promised),
 		.leader = paxos_leader(d->core),
 		.epoch = paxos_ballot(d->core).round,
 		.deadline_ns = out->deadline_ns,

@@ -4,7 +4,7 @@
  * The fields are named as in Figures 2 and 13 of the extended paper; `round`, `transfer`, `pre_vote` and
  * `incarnation` are only there where they say something.
  *
- * A hello has a msg_id, its incarnation: so a node of a version that knows none answers that there is no such request.
+ * A hello has its incarnation as the msg_id, which the reply repeats.
  */
 #include "cmd/raft-node/codec.h"
 #include "lib/base/err.h"
@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { NO_HELLO = RAFT_HELLO_OK + 1, TYPES, FIELDS_MAX = 8 };
+enum { TYPES = RAFT_HELLO_OK + 1, FIELDS_MAX = 8 };
 
 struct kind { const char *type; const char *fields[FIELDS_MAX + 1]; };
 
@@ -33,7 +33,6 @@ static const struct kind kinds[TYPES] = {
 	[RAFT_TIMEOUT_NOW] = { "timeout_now", { "term" } },
 	[RAFT_HELLO] = { "hello", { "incarnation", "forgot" } },
 	[RAFT_HELLO_OK] = { "hello_ok", { "incarnation", "known" } },
-	[NO_HELLO] = { "error", { "code" } },
 };
 
 struct raft_names {
@@ -233,17 +232,12 @@ static bool read_fields(const struct wire_value *f, struct raft_message *m, stru
 	return false;
 }
 
-/* Other errors, and what a client calls a hello, are not the protocol's. */
+/* What a client calls a hello is not the protocol's. */
 static bool is_ours(int type, const struct wire_line *line, const struct wire_value *f, struct raft_message *m)
 {
-	uint64_t code;
-
 	if (type == RAFT_HELLO)
 		return f[0].kind != WIRE_ABSENT;
-	if (type != RAFT_HELLO_OK && type != NO_HELLO)
-		return true;
-	return wire_u64(&line->in_reply_to, &m->asked) &&
-	       (type == RAFT_HELLO_OK || (wire_u64(&f[0], &code) && code == WIRE_NOT_SUPPORTED));
+	return type != RAFT_HELLO_OK || wire_u64(&line->in_reply_to, &m->asked);
 }
 
 bool raft_body_read(const struct raft_names *names, const struct wire_line *line, struct raft_message *m,
@@ -256,13 +250,13 @@ bool raft_body_read(const struct raft_names *names, const struct wire_line *line
 		type++;
 	if (type == TYPES)
 		return false;
-	*m = (struct raft_message){ .type = type == NO_HELLO ? RAFT_HELLO_OK : (enum raft_message_type)type };
+	*m = (struct raft_message){ .type = (enum raft_message_type)type };
 	memcpy(m->peer, line->src.p, line->src.len);
 	raft_texts_clear(texts);
 	wire_line_body(names->kind[type], line, field);
 	if (!is_ours(type, line, field, m))
 		return false;
-	if (type != NO_HELLO && !read_fields(field, m, texts, data))
+	if (!read_fields(field, m, texts, data))
 		*why = "a field of this message is missing or invalid";
 	return true;
 }

@@ -1,8 +1,8 @@
 /*
  * raft_diverge: keeps a message from the core if its sender's log contradicts the committed entries.
  *
- * The lineage (lineage.c) shows that in the first message.  A leader of release 0.3.0 sends no lineage, and one that
- * was rolled back with its memory has had no new election.  So the entries of a message are compared as well.  A leader
+ * The lineage (lineage.c) shows that in the first message.  But a leader that was rolled back with its memory
+ * has had no new election.  So the entries of a message are compared as well.  A leader
  * of the current term or a later one has every committed entry, however late its message arrives.
  */
 #include "cmd/raft-node/inside.h"

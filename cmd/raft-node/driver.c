@@ -9,7 +9,7 @@
  *     {"votes":true}                         this directory votes; false: a former one did; it awaits re-admission
  *     {"met":"n2","incarnation":5}           that incarnation of n2 takes part, or may have
  *
- * The last three end in "truncate":0, so that release 0.1.0 opens the directory.
+ * The last three end in "truncate":0, which has no effect.
  */
 #include "cmd/raft-node/driver.h"
 #include "lib/node/command.h"
@@ -45,7 +45,7 @@ static void put_state(struct raft_driver *d)
 	put_text(d);
 }
 
-/* Release 0.1.0 ignores the fields that it does not know, and reads such a record as a truncation of nothing. */
+/* A node that does not know the other fields of such a record reads it as a truncation of nothing. */
 #define OLD_END ",\"truncate\":0}"
 
 static void put_incarnation(struct raft_driver *d)
@@ -133,7 +133,7 @@ static uint64_t missing_entry(void *p)
 	return d->gap ? d->loaded_last + 1 : 0;
 }
 
-/* A directory from a release without incarnations gets one here, and keeps its vote. */
+/* A directory without an incarnation gets one here, and keeps its vote. */
 static void begin(struct raft_driver *d)
 {
 	d->begun = true;
@@ -193,8 +193,6 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 		.leads = raft_role(d->core) == RAFT_LEADER, .leader = raft_leader(d->core), .epoch = raft_current_term(d->core),
 		.deadline_ns = out->deadline_ns, .cause = cause_of(in->kind),
 		.peer = m ? m->peer : "",
-		.from_leader = m && (m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT) &&
-			       m->term == raft_current_term(d->core),
 		.is_reply = m && (m->type == RAFT_APPEND_ENTRIES_OK || m->type == RAFT_REQUEST_VOTE_OK ||
 				  m->type == RAFT_INSTALL_SNAPSHOT_OK),
 		.term = raft_current_term(d->core), .candidate = raft_role(d->core) == RAFT_CANDIDATE,

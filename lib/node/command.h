@@ -1,4 +1,4 @@
-/* command: the valid forms of a log entry: a JSON object, or a version mark, which older nodes reject (consensus/upgrade.c). */
+/* command: the valid forms of a log entry: a JSON object, or a version mark (consensus/upgrade.c). */
 #ifndef NODE_COMMAND_H
 #define NODE_COMMAND_H
 

@@ -118,7 +118,7 @@ struct protocol {
 	const char *name;               /* "raft": the kind of the log and the suffix of its directory */
 	const char *term_name;          /* "term" or "ballot" */
 	const char *transfer_type;      /* of the message by which a leader makes its successor start an election */
-	const char *record_end;         /* ends a record of the runtime, so that older releases read it as one without effect */
+	const char *record_end;         /* ends a record of the runtime, so that a node that does not know it reads it as one without effect */
 	const struct salvage_rules *salvage;
 	/*
 	 * Types of requests that the protocol answers itself, at whatever node they came to: node_answer or node_refuse with the
@@ -213,7 +213,6 @@ struct stepped {
 	bool config_changed;            /* the committed one */
 	bool transfer_failed;
 	bool leads;
-	bool from_leader;               /* the input is a message that only the current leader sends */
 	const char *leader;             /* "" while unknown; valid as long as the core */
 	uint64_t epoch;                 /* grows with every leader: Raft's term, a ballot's round */
 	uint64_t deadline_ns;           /* of the next tick; UINT64_MAX: none */
@@ -324,7 +323,7 @@ void node_put_version(struct buf *);
 /* See consensus_may_send_snapshot. */
 bool node_may_send_snapshot(struct node *, const char *peer);
 
-/* Before the record of an entry that older nodes do not take: from then on they have to refuse the directory. */
+/* Before the record of a mark: from then on, the releases without its version refuse the directory. */
 void node_marked(struct node *, struct wire_text mark);
 
 /* The number of a new cluster, to the log. */

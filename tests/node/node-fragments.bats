@@ -20,7 +20,7 @@ node() {
 
 # fragment MS SEQ OFFSET BYTES DATA [SENDER]
 fragment() {
-	at "$1" "${6:-n2}" "{\"type\":\"fragment\",\"stream\":9,\"seq\":$2,\"lane\":0,\"offset\":$3,\"bytes\":$4,\"data\":\"$5\"}"
+	at "$1" "${6:-n2}" "{\"type\":\"fragment\",\"stream\":9,\"seq\":$2,\"lane\":0,\"offset\":$3,\"bytes\":$4,\"data\":\"$5\",\"leads\":true}"
 }
 
 # sent TYPE FILTER: applies the jq filter to the body of each line of that type.
@@ -68,7 +68,7 @@ write_line="{'src':'n2','dest':'n1','body':{'type':'write','key':'k','value':'a\
 	assert_equal "$(tr '\n' ' ' <leaders)" '"n2" null '
 }
 
-# leader_after MS LANE FIELDS: n2 leads, and then sends only fragments with those further fields.  Prints n1's leader at that time.
+# leader_after MS LANE LEADS: n2 leads, and then sends only fragments with that field `leads`.  Prints n1's leader at that time.
 leader_after() {
 	local heartbeat='{"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"leader_commit":0}' seq
 	[ "$NODE" = raft-node ] || heartbeat='{"type":"chosen","ballot":[1,"n2"],"upto":0}'
@@ -76,7 +76,7 @@ leader_after() {
 		greetings
 		at 5010 n2 "$heartbeat"
 		for ((seq = 0; 100 * (seq + 1) < $1; seq++)); do
-			fragment $((5100 + 100 * seq)) "$seq" "$seq" 1000 x | sed "s/\"lane\":0/\"lane\":$2$3/"
+			fragment $((5100 + 100 * seq)) "$seq" "$seq" 1000 x | sed "s/\"lane\":0/\"lane\":$2/; s/true/$3/"
 		done
 		at $((5000 + $1)) c1 '{"type":"status","msg_id":1}'
 	} | node
@@ -85,16 +85,8 @@ leader_after() {
 
 @test "a fragment of any lane delays an election only if its sender still leads" {
 	for lane in 0 1 2 3; do
-		assert_equal "$(leader_after 3000 $lane ',"leads":true')" '"n2"'
-		assert_equal "$(leader_after 400 $lane ',"leads":false')" null
-	done
-}
-
-@test "fragments of an older release delay an election for a limited time, unless they carry entries" {
-	assert_equal "$(leader_after 3000 0 '')" '"n2"'
-	for lane in 1 2 3; do
-		assert_equal "$(leader_after 900 $lane '')" '"n2"'
-		assert_equal "$(leader_after 1300 $lane '')" null
+		assert_equal "$(leader_after 3000 $lane true)" '"n2"'
+		assert_equal "$(leader_after 400 $lane false)" null
 	done
 }
 
@@ -108,7 +100,7 @@ leader_after() {
 		fragment 5 0 0 3 abc
 		fragment 6 1 0 "${#forged}" "$forged"
 		fragment 7 2 0 99000000 x
-		at 8 n2 '{"type":"long_line","bytes":12000000}'
+		at 8 n2 '{"type":"versions","understands":6,"versions":[]}'
 		at 9 c1 '{"type":"status","msg_id":1}'
 	} | node
 	run grep '<stdin>' log

@@ -45,7 +45,7 @@ refuses_and_admits() {
 		states "$version" n3
 		kv net restart n3
 		sleep 3
-		! types n3 | grep -e snapshot -e fragment || fail 'n3 got a snapshot'
+		[ ! "$(find n3 -name '*snapshot*')" ] || fail 'n3 got a snapshot'
 		: >n3.input
 		sleep 3
 		[ "$(types n3 | sort | uniq -c | xargs)" = '6 status' ] || fail "$(types n3 | sort | uniq -c)"

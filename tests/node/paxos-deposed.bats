@@ -22,11 +22,11 @@ deposed_leave() {
 		$2
 		260 net {"type":"tick"}
 	.
-	leader_scene <scene
+	with_nonce leader_scene <scene
 	said=$(jq -r '.body | select(.type == "leave_ok" or .type == "forward") | .type' scene.out)
 }
 
-stored='221 n2 {"type":"sync_ok","epoch":1,"after":"","complete":true,"incarnation":2,"registers":[]}'
+stored=$(sync_ok 221 n2 '"complete":true,"incarnation":2')
 
 @test "leave: an equal entry of another leader may be older than the request, so that leader is asked" {
 	deposed_leave "" "$stored"

@@ -150,6 +150,17 @@ promoted_scene() {
 	.
 }
 
+# digest NAME...: prints the field of a page that follows these registers (paxos_digest).
+digest() {
+	local digest=1 name byte
+	for name; do
+		((digest ^= 0xcbf29ce484222325))
+		for byte in $(printf '%s\0' "$name" | od -An -tu1); do digest=$(((digest ^ byte) * 0x100000001b3)); done
+		digest=$((((digest ^ (digest >> 32 & 0xffffffff)) & ((1 << 52) - 1)) + 1))
+	done
+	echo ",\"digest\":$digest"
+}
+
 # page AFTER NAME MORE [FIELDS]: a sync_ok with one register.
 page() {
 	printf '{"type":"sync_ok","epoch":1,"after":"%s","more":%s,"complete":true,"incarnation":2%s,' "$1" "$3" "${4-}"
@@ -171,10 +182,10 @@ page() {
 	promoted_scene <<-.
 		3 n2 $(page '' a true)
 		> n2 {"type":"sync","after":"a"}
-		4 n2 $(page a b true)
+		4 n2 $(page a b true "$(digest a)")
 		> n2 {"type":"sync","after":"b"}
 		5 n2 $(page '' a true ',"nonce":7')
-		6 n2 $(page b c false)
+		6 n2 $(page b c false "$(digest a b)")
 	.
 	grep -q synced d/*.log
 }
@@ -237,7 +248,7 @@ page() {
 }
 
 @test "backup: a reply to an earlier request for registers does not count" {
-	writer_scene <<-'.'
+	with_nonce writer_scene <<-'.'
 		211 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
 		> *
 		212 c2 {"type":"backup","msg_id":1}
@@ -245,7 +256,7 @@ page() {
 		213 n2 {"type":"accepted","ballot":[1,"n1"],"chosen":1,"round":1,"incarnation":2}
 		> *
 		214 n2 {"type":"sync_ok","after":"","complete":true,"digest":1,"nonce":7,"incarnation":2,"registers":[]}
-		215 n2 {"type":"sync_ok","after":"","complete":true,"incarnation":2,"registers":[]}
+		215 n2 {"type":"sync_ok","after":"","complete":true,"nonce":NONCE,"incarnation":2,"registers":[]}
 		> c2 {"type":"backup_ok"}
 	.
 }
@@ -260,8 +271,8 @@ page() {
 		at 3 n2 '{"type":"prepare","ballot":[2,"n2"],"from":2}'
 		at 4 n3 '{"type":"catchup","from":2}'
 	} | "$NODE" --id n1 --data d --lockstep --seed 1 >replies
-	run -0 jq -c '.body | select(.from == 2) | [.type, (.accepted // .values | length), .more]' replies
-	assert_output $'["promise",1,true]\n["chosen_values",1,null]'
+	run -0 jq -c '.body | select(.offset == 0) | [(.data | capture("type.:.(?<type>[a-z_]*)").type), .bytes < 700000]' replies
+	assert_output $'["promise",true]\n["chosen_values",true]'
 }
 
 @test "lines: large registers reach a joiner in several pages" {
@@ -292,8 +303,7 @@ page() {
 }
 
 @test "join: the reply waits until a quorum of the new voters has stored the change" {
-	local stored='{"type":"sync_ok","epoch":1,"after":"","complete":true,"registers":[],"incarnation":'
-	sed 's/$/\n> */' <<-. | leader_scene
+	sed 's/$/\n> */' <<-. | with_nonce leader_scene
 		203 n2 {"type":"accepted","ballot":[1,"n1"],"incarnation":2}
 		210 c2 {"type":"join","msg_id":1,"node":"n4"}
 		211 n4 {"type":"status_ok","in_reply_to":1,"understands":6,"ballot":null,"voters":[]}
@@ -301,8 +311,8 @@ page() {
 		232 n4 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":4}
 		233 n2 {"type":"accepted","ballot":[1,"n1"],"slot":2,"count":1,"incarnation":2}
 		260 c3 {"type":"status","msg_id":1}
-		261 n2 ${stored}2}
-		262 n4 ${stored}4}
+		$(sync_ok 261 n2 '"complete":true,"incarnation":2')
+		$(sync_ok 262 n4 '"complete":true,"incarnation":4')
 		290 net {"type":"tick"}
 	.
 	run -0 jq -c 'select(.dest == "c2" or .dest == "c3").body | [.type, .commit_index]' scene.out
@@ -310,21 +320,14 @@ page() {
 }
 
 @test "leave: the reply waits until a quorum of the remaining voters has stored the change" {
-	writer_scene <<-'.'
+	sed 's/$/\n> */' <<-. | with_nonce writer_scene
 		211 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
-		> *
 		212 c2 {"type":"leave","msg_id":1,"node":"n3"}
-		> *
 		213 n2 {"type":"accepted","ballot":[1,"n1"],"slot":2,"count":1,"incarnation":2}
-		> *
-		214 n2 {"type":"sync_ok","epoch":1,"after":"","known":true,"incarnation":2,"registers":[]}
-		> *
+		$(sync_ok 214 n2 '"known":true,"incarnation":2')
 		240 c3 {"type":"status","msg_id":1}
-		> *
-		241 n2 {"type":"sync_ok","epoch":1,"after":"","complete":true,"incarnation":2,"registers":[]}
-		> *
+		$(sync_ok 241 n2 '"complete":true,"incarnation":2')
 		270 net {"type":"tick"}
-		> *
 	.
 	run -0 jq -r 'select(.dest == "c2" or .dest == "c3").body.type' scene.out
 	assert_output $'status_ok\nleave_ok'

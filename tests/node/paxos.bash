@@ -28,3 +28,18 @@ leader_scene() {
 		$(cat)
 	.
 }
+
+# with_nonce FUNCTION <SCENE: plays the scene twice.  The second time, NONCE is the nonce of the node's first request for registers.
+with_nonce() {
+	local nonce
+	cat >with-nonce
+	(sed s/NONCE/1/ with-nonce | "$1") >/dev/null 2>&1 || true
+	nonce=$(jq -s 'map(.body | select(.type == "sync").nonce | values)[0] // 1' scene.out)
+	rm -r d
+	"$1" < <(sed "s/NONCE/$nonce/" with-nonce)
+}
+
+# sync_ok MS NODE FIELDS: the replies to the core's request for registers, and to the request with a nonce.
+sync_ok() {
+	printf '%s %s {"type":"sync_ok","epoch":1,"after":"","registers":[],%s%s}\n' "$1" "$2" "$3" '' "$1" "$2" "$3" ',"nonce":NONCE'
+}

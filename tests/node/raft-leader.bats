@@ -256,7 +256,7 @@ lead() {
 	lead <<-'END'
 		1010 c1 {"type":"join","msg_id":1,"node":"n4"}
 		> n4 {"type":"status","msg_id":1}
-		1011 n4 {"type":"status_ok","in_reply_to":1,"voters":[]}
+		1011 n4 {"type":"status_ok","in_reply_to":1,"understands":6,"voters":[]}
 		> n2 {"type":"append_entries","entries":[{"term":1,"command":{"type":"config","voters":["n1","n2","n3"],"learners":["n4"]}}]}
 		> n3 {"type":"append_entries","entries":[{"term":1,"command":{"type":"config","voters":["n1","n2","n3"],"learners":["n4"]}}]}
 		> n4 {"type":"append_entries"}
@@ -285,7 +285,7 @@ lead() {
 	lead <<-'END'
 		1010 c1 {"type":"join","msg_id":1,"node":"n4"}
 		> *
-		1010 n4 {"type":"status_ok","in_reply_to":1,"voters":[]}
+		1010 n4 {"type":"status_ok","in_reply_to":1,"understands":6,"voters":[]}
 		> *
 		1011 c1 {"type":"leave","msg_id":2,"node":"n3"}
 		> *
@@ -341,6 +341,26 @@ lead() {
 
 # ---- snapshots ----
 
+# acknowledge_fragments: extends and plays the file `scene`, until n3 has acknowledged all its fragments.  It advances `ms`.
+acknowledge_fragments() {
+	local ack last=
+	while
+		ack=$(jq -sc 'map(select(.dest == "n3").body | select(.type == "fragment"))[-1] |
+			{type: "fragment_ok", stream, receiver: 1, next: (.seq + 1)}' scene.out)
+		[ "$ack" != "$last" ]
+	do
+		printf '%s\n' "$((ms++)) n3 $ack" '> *' >>scene
+		play "${three[@]}" <scene
+		last=$ack
+	done
+}
+
+# Prints the lines that the fragments for n3 form.
+joined_fragments() {
+	jq -j 'select(.dest == "n3").body | select(.type == "fragment" and .data) | (select(.offset == 0) | "\n"), .data' scene.out |
+		tr \'\"'`\\' \"\''\\`'
+}
+
 @test "a snapshot goes to who lacks what was compacted, in chunks; then the log goes on behind it" {
 	pad=$(printf '%05000d' 0)
 	{
@@ -361,17 +381,15 @@ lead() {
 	} >scene
 	play "${three[@]}" <scene
 	assert_equal "$(jq -r 'select(.body.in_reply_to == 100) | .body.type' scene.out)" snapshot_ok
-	# Play n3: answer each chunk, until the last.
-	: >chunks
-	for ((part = 0; part < 50; part++)); do
-		jq -c 'select(.dest == "n3" and .body.type == "install_snapshot") | .body' scene.out | jq -s -c "unique_by(.offset)[$part] // empty" >>chunks
-		offset=$(tail -n 1 chunks | jq '.offset + (.data | utf8bytelength)')
-		[ "$(wc -l <chunks)" = $((part + 1)) ] || fail "no chunk after $part: $(tail -c 300 scene.out)"
-		echo "$((1020 + part)) n3 {\"type\":\"install_snapshot_ok\",\"term\":1,\"offset\":$offset}" >>scene
-		echo '> *' >>scene
-		play "${three[@]}" <scene
-		[ "$(tail -n 1 chunks | jq .done)" != true ] || break
+	# Play n3: answer each chunk.
+	ms=1020
+	acknowledge_fragments
+	joined_fragments | jq -c '.body | select(.type == "install_snapshot")' >chunks
+	assert_equal "$(jq -sc 'map(.done)' chunks)" '[false,true]'
+	for offset in $(jq '.offset + (.data | utf8bytelength)' chunks); do
+		printf '%s\n' "$((ms++)) n3 {\"type\":\"install_snapshot_ok\",\"term\":1,\"offset\":$offset}" '> *' >>scene
 	done
+	play "${three[@]}" <scene
 	assert_equal "$(jq -s -c '[.[0].offset, all(.last_included_index == 41 and .last_included_term == 1 and .leader_id == "n1" and .term == 1)]' chunks)" '[0,true]'
 	# What comes next follows the snapshot.
 	run jq -s -c '[.[] | select(.dest == "n3" and .body.type == "append_entries")][-1].body | [.prev_log_index, .prev_log_term, .leader_commit]' scene.out

@@ -20,7 +20,7 @@ static const struct type types[] = {
 	TYPE("forward", ACCESS_BETWEEN), TYPE("prepare", ACCESS_BETWEEN), TYPE("promise", ACCESS_BETWEEN),
 	TYPE("sync_ok", ACCESS_BETWEEN), TYPE("accepted", ACCESS_BETWEEN), TYPE("hello_ok", ACCESS_BETWEEN),
 	TYPE("siblings", ACCESS_BETWEEN), TYPE("flushing", ACCESS_BETWEEN), TYPE("identity", ACCESS_BETWEEN),
-	TYPE("fragment", ACCESS_BETWEEN), TYPE("peer_down", ACCESS_BETWEEN), TYPE("long_line", ACCESS_BETWEEN),
+	TYPE("fragment", ACCESS_BETWEEN), TYPE("peer_down", ACCESS_BETWEEN),
 	TYPE("forward_ok", ACCESS_BETWEEN), TYPE("prepare_now", ACCESS_BETWEEN), TYPE("timeout_now", ACCESS_BETWEEN),
 	TYPE("fragment_ok", ACCESS_BETWEEN), TYPE("request_vote", ACCESS_BETWEEN), TYPE("chosen_values", ACCESS_BETWEEN),
 	TYPE("append_entries", ACCESS_BETWEEN), TYPE("cluster_exists", ACCESS_BETWEEN), TYPE("request_vote_ok", ACCESS_BETWEEN),

@@ -2,9 +2,8 @@
  * diverge: keeps a message from the core if its sender's log contradicts the chosen values.
  *
  * Any node can pass values to another, so each message that does carries the sender's lineage (consensus/lineage.h).  The
- * lineage reveals a contradiction in the first message, except in two cases.  A leader of release 0.3.0 sends no lineage.  A
- * leader that was rolled back together with its memory keeps its lineage, because it needs no new election.  So the values of
- * an accept are compared as well.
+ * lineage reveals a contradiction in the first message, unless a leader was rolled back together with its memory.  That
+ * leader keeps its lineage, because it needs no new election.  So the values of an accept are compared as well.
  *
  * The comparison relies on P2b of "Paxos Made Simple".  In the promised ballot or a higher one, a proposal for a chosen slot
  * has the chosen value, however late it arrives.

@@ -147,10 +147,7 @@ bool register_collector_owns(const struct paxos_message *m)
 
 static bool is_current_page(const struct register_collection *collection, const struct paxos_message *m)
 {
-	if (m->epoch != collection->epoch || !m->complete)
-		return false;
-	/* An older release sends neither a digest nor the nonce. */
-	return !m->digest || nonce_of(m) == collection->nonce;
+	return m->epoch == collection->epoch && m->complete && nonce_of(m) == collection->nonce;
 }
 
 static bool is_from_voting_incarnation(const struct paxos_member *member, const struct paxos_message *m)

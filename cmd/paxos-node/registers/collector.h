@@ -42,7 +42,6 @@ void register_collector_release(struct register_collector *);
 
 /* Returns true if the message replies to a collection, and not to a request of the core. */
 bool register_collector_owns(const struct paxos_message *);
-/* Call this for every sync_ok, because an older release does not repeat the nonce. */
 void register_collector_receive(struct register_collector *, const struct paxos_message *, const struct paxos_payload *);
 
 /* These implement `beside` and `may_retire` of protocol.h.  If one returns false, call it again in a later turn. */

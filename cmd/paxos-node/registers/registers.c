@@ -28,9 +28,5 @@ bool registers_receive(struct node_registers *registers, const struct paxos_mess
 		register_collector_receive(&registers->collector, m, payload);
 		return false;
 	}
-	if (!register_room_admits_message(&registers->store, m, payload))
-		return false;
-	if (m->type == PAXOS_SYNC_OK)
-		register_collector_receive(&registers->collector, m, payload);
-	return true;
+	return register_room_admits_message(&registers->store, m, payload);
 }

@@ -14,12 +14,10 @@
  *     a probe           is a fragment without data.  Its acknowledgment shows that the bytes before it have left the
  *                       network.  Probes follow a burst of short messages, and are repeated while the peer is silent.
  *
- * A peer gets fragments only after it has stated that it understands them.  Until it replies, long messages wait.
- *
  * Invariants:
  * - A delivered message is exactly a message that was queued.  It may be delivered twice if the receiver restarts.
  * - A fragment is sent again only if a later one was acknowledged.  Silence alone repeats no data.
- * - Below FLOW_UNMEASURED_RATE, short messages cause no query and no probe.
+ * - Below FLOW_UNMEASURED_RATE, short messages cause no probe.
  * - No limit is shared between trusted peers, so the data of a slow or dead peer never displaces that of another.
  * - A receiver holds at most `partial_bytes`, and so do all untrusted receivers together.  A message beyond that is lost.
  *
@@ -48,8 +46,8 @@ struct flow {
 	size_t window_bytes;            /* the window of a link that has not been measured recently */
 	size_t message_bytes;           /* the longest message that a receiver accepts */
 	size_t partial_bytes;
-	uint64_t retry_ns;              /* between queries, and at most between the probes to a silent peer */
-	uint64_t query_ns;              /* a peer that ignores queries for this long gets the waiting messages whole */
+	uint64_t retry_ns;              /* at most, between the probes to a silent peer */
+	uint64_t reorder_max_ns;        /* a fragment that others have overtaken counts as lost after at most this delay */
 	uint64_t abandon_ns;            /* the messages to a peer that is silent for this long are dropped */
 	uint64_t next_id;               /* for streams and receivers.  Start it at a random number above 0 */
 
@@ -97,7 +95,6 @@ struct flow_output {
 	enum {
 		FLOW_WHOLE,             /* send fragment.data as it is */
 		FLOW_FRAGMENT,
-		FLOW_QUERY,             /* ask the peer whether it understands fragments */
 	} kind;
 	struct flow_fragment fragment;  /* its data is valid until the next call */
 };
@@ -116,10 +113,6 @@ uint64_t flow_sender_deadline(const struct flow_sender *);
 
 /* Returns the lanes whose fragments are newly acknowledged, one bit each. */
 unsigned flow_sender_ack(struct flow_sender *, const struct flow_ack *, uint64_t now_ns);
-/* The reply to a query, or other evidence of whether the peer understands fragments. */
-void flow_sender_set_support(struct flow_sender *, bool understands, uint64_t now_ns);
-/* Gives up on the reply to a query.  The messages that wait for it are sent whole. */
-void flow_sender_stop_asking(struct flow_sender *, uint64_t now_ns);
 /* The peer may have restarted, and would then discard a whole window.  Makes the window as small as that of a new link. */
 void flow_sender_slow_start(struct flow_sender *);
 void flow_sender_open_gate(struct flow_sender *, uint64_t gate);

@@ -7,22 +7,15 @@
 #include <sys/param.h>
 
 static const uint64_t SECOND_NS = 1000000000;
-static const uint64_t OUTDATED_NS = 1000000000; /* for which a peer is not asked again whether it was upgraded */
 static const uint64_t PACE_SLACK_NS = 2000000;  /* the caller's timers may be this late */
 
 enum { BACKLOG_WINDOWS_MIN = 8 };
-
-enum support { SUPPORT_UNKNOWN, SUPPORT_YES, SUPPORT_NO };
 
 struct flow_sender {
 	struct flow *flow;
 	struct flow_lane lane[FLOW_LANES];
 	struct flow_stream stream;
 	uint64_t gate;
-
-	enum support support;
-	uint64_t support_ns;            /* NO: when that expires.  UNKNOWN: when the queries started, or 0 */
-	uint64_t query_ns;              /* no query is sent before this time */
 
 	uint64_t now_ns;                /* of the last pass_time */
 	uint64_t served;                /* by the lane that went last */
@@ -85,10 +78,6 @@ static void pass_time(struct flow_sender *s, uint64_t now_ns)
 			s->stream.short_bytes = MIN(s->stream.short_bytes, s->stream.window.size / 4);
 	}
 	s->now_ns = now_ns;
-	if (s->support == SUPPORT_NO && now_ns >= s->support_ns) {
-		s->support = SUPPORT_UNKNOWN;
-		s->support_ns = 0;
-	}
 }
 
 /* The limit is soft: the message or fragment that fills the window may exceed it. */
@@ -96,8 +85,6 @@ static bool window_is_open(const struct flow_sender *s, uint64_t now_ns)
 {
 	const struct flow_stream *stream = &s->stream;
 
-	if (s->support != SUPPORT_YES)
-		return true;
 	return stream->in_flight + stream->short_bytes < stream->window.size &&
 	       !(stream->in_flight && flow_window_must_drain(&stream->window, now_ns));
 }
@@ -116,22 +103,15 @@ static bool is_disordered(const struct flow_sender *s, uint64_t now_ns)
 
 static bool goes_whole(const struct flow_sender *s, size_t len, bool tracked, uint64_t now_ns)
 {
-	if (len <= s->flow->short_bytes || s->support == SUPPORT_NO)
+	if (len <= s->flow->short_bytes)
 		return true;
-	return s->support == SUPPORT_YES && !tracked && !is_disordered(s, now_ns) &&
-	       len <= flow_window_whole_bytes(&s->stream.window, now_ns);
+	return !tracked && !is_disordered(s, now_ns) && len <= flow_window_whole_bytes(&s->stream.window, now_ns);
 }
 
 /* On a link that loses or reorders, a whole message could overtake the fragments of its lane. */
 static bool keeps_order(const struct flow_sender *s, const struct flow_lane *lane, uint64_t now_ns)
 {
 	return !lane->sent.head || !is_disordered(s, now_ns);
-}
-
-static void count_whole(struct flow_sender *s, size_t len, uint64_t now_ns)
-{
-	if (s->support != SUPPORT_NO)
-		flow_stream_send_whole(&s->stream, len, now_ns);
 }
 
 /* --- Inputs --- */
@@ -144,7 +124,7 @@ bool flow_sender_offer(struct flow_sender *s, const struct flow_message *m, uint
 	pass_time(s, now_ns);
 	if (!lane->waiting.head && m->gate <= s->gate && window_is_open(s, now_ns) && keeps_order(s, lane, now_ns) &&
 	    goes_whole(s, m->len, m->tracked, now_ns)) {
-		count_whole(s, m->len, now_ns);
+		flow_stream_send_whole(&s->stream, m->len, now_ns);
 		return true;
 	}
 	/* A lane gets no credit for the time in which it was empty. */
@@ -178,28 +158,6 @@ unsigned flow_sender_ack(struct flow_sender *s, const struct flow_ack *ack, uint
 			s->lane[i].progress_ns = now_ns;
 	}
 	return lanes;
-}
-
-void flow_sender_set_support(struct flow_sender *s, bool understands, uint64_t now_ns)
-{
-	if (understands) {
-		s->support = SUPPORT_YES;
-		return;
-	}
-	if (s->support == SUPPORT_YES)
-		restart(s);
-	s->support = SUPPORT_NO;
-	s->support_ns = now_ns + OUTDATED_NS;
-	s->stream.short_bytes = 0;
-}
-
-/* The peer is probably down.  It is asked again for the next message, because it may be back by then. */
-void flow_sender_stop_asking(struct flow_sender *s, uint64_t now_ns)
-{
-	if (s->support != SUPPORT_UNKNOWN)
-		return;
-	flow_sender_set_support(s, false, now_ns);
-	s->support_ns = s->now_ns = now_ns;
 }
 
 void flow_sender_slow_start(struct flow_sender *s)
@@ -242,7 +200,7 @@ static bool may_send_fragment(const struct flow_sender *s)
 	if (!flow_window_has_rate(&stream->window) && stream->in_flight > stream->window.size / 2)
 		return false;
 	/* The other half of the span is for probes. */
-	return s->support == SUPPORT_YES && flow_stream_span(stream) < FLOW_SPAN_MAX / 2;
+	return flow_stream_span(stream) < FLOW_SPAN_MAX / 2;
 }
 
 static bool first_goes_whole(const struct flow_sender *s, const struct flow_lane *lane, uint64_t now_ns)
@@ -299,7 +257,7 @@ static bool next_message(struct flow_sender *s, uint64_t now_ns, struct flow_out
 	if (first_goes_whole(s, lane, now_ns)) {
 		s->returned = flow_lane_pop(lane);
 		lane->progress_ns = now_ns;
-		count_whole(s, s->returned->len, now_ns);
+		flow_stream_send_whole(&s->stream, s->returned->len, now_ns);
 		pace(s, s->returned->len, now_ns);
 		*out = (struct flow_output){ FLOW_WHOLE, { .data = s->returned->text, .len = s->returned->len } };
 		return true;
@@ -338,27 +296,10 @@ static bool next_probe(struct flow_sender *s, uint64_t now_ns, struct flow_outpu
 {
 	bool silence = is_due(s, flow_stream_probe_ns(&s->stream), now_ns);
 
-	if (s->support != SUPPORT_YES || !(silence || needs_probe(s)))
+	if (!silence && !needs_probe(s))
 		return false;
 	s->stream.probes += silence;
 	output_fragment(s, (struct flow_fragment){}, now_ns, out);
-	return true;
-}
-
-/* A peer that acknowledges nothing may have been downgraded, so it is asked too. */
-static bool next_query(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
-{
-	bool unknown = s->support == SUPPORT_UNKNOWN;
-
-	if (unknown ? !has_waiting(s) && !needs_probe(s) :
-	    !s->stream.probes || now_ns - s->stream.silent_ns < s->flow->query_ns / 2)
-		return false;
-	if (unknown && !s->support_ns)
-		s->support_ns = now_ns + 1;
-	if (!is_due(s, s->query_ns, now_ns))
-		return false;
-	s->query_ns = now_ns + (unknown ? s->flow->retry_ns : s->flow->query_ns);
-	out->kind = FLOW_QUERY;
 	return true;
 }
 
@@ -366,8 +307,6 @@ static void give_up_on_silence(struct flow_sender *s, uint64_t now_ns)
 {
 	const struct flow_stream *stream = &s->stream;
 
-	if (s->support == SUPPORT_UNKNOWN && s->support_ns && is_due(s, s->support_ns + s->flow->query_ns, now_ns))
-		flow_sender_stop_asking(s, now_ns);
 	if (flow_stream_span(stream) == FLOW_SPAN_MAX ||
 	    (flow_stream_span(stream) && is_due(s, stream->silent_ns + s->flow->abandon_ns, now_ns))) {
 		for (unsigned i = 0; i < FLOW_LANES; i++)
@@ -383,15 +322,12 @@ bool flow_sender_next(struct flow_sender *s, uint64_t now_ns, struct flow_output
 		free(s->returned);
 		s->returned = nullptr;
 	}
-	if (!flow_stream_span(&s->stream) && !has_waiting(s) && !needs_probe(s)) {
-		if (s->support == SUPPORT_UNKNOWN)
-			s->support_ns = 0;
+	if (!flow_stream_span(&s->stream) && !has_waiting(s) && !needs_probe(s))
 		return false;
-	}
 	pass_time(s, now_ns);
 	give_up_on_silence(s, now_ns);
-	return next_query(s, now_ns, out) || next_unloaded_probe(s, now_ns, out) || next_repetition(s, now_ns, out) ||
-	       next_probe(s, now_ns, out) || next_message(s, now_ns, out);
+	return next_unloaded_probe(s, now_ns, out) || next_repetition(s, now_ns, out) || next_probe(s, now_ns, out) ||
+	       next_message(s, now_ns, out);
 }
 
 uint64_t flow_sender_deadline(const struct flow_sender *s)
@@ -415,7 +351,7 @@ bool flow_sender_wants_more(const struct flow_sender *s, unsigned lane)
 {
 	size_t backlog = MAX(flow_window_capacity(&s->stream.window), BACKLOG_WINDOWS_MIN * s->flow->window_bytes);
 
-	return s->support != SUPPORT_NO && s->lane[lane].unsent < backlog;
+	return s->lane[lane].unsent < backlog;
 }
 
 uint64_t flow_sender_progress_ns(const struct flow_sender *s, unsigned lane)

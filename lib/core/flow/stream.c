@@ -155,7 +155,7 @@ static void note_reordering(struct flow_stream *s, const struct flow_slot *slot,
 	uint64_t took_ns = now_ns - slot->first_sent_ns, usual_ns = s->window.mean_ns;
 
 	if (took_ns > usual_ns)
-		s->reorder_ns = MAX(s->reorder_ns, MIN((took_ns - usual_ns) / 4 * 5, s->window.flow->query_ns));
+		s->reorder_ns = MAX(s->reorder_ns, MIN((took_ns - usual_ns) / 4 * 5, s->window.flow->reorder_max_ns));
 }
 
 static void cover(struct flow_stream *s, struct flow_slot *slot, struct coverage *c, uint64_t now_ns)

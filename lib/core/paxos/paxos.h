@@ -205,7 +205,7 @@ struct paxos_message {
 	uint64_t quorums;                       /* a digest of its base (hello_ok) or options (accepted) */
 	bool abstains;                          /* hello_ok, accepted: it does not have the acceptor role */
 	bool stranger;                          /* hello_ok: it has counted another incarnation of the asker */
-	uint64_t nonce;                         /* hello: optional; hello_ok: that of the hello, or 1; 0 from an older release */
+	uint64_t nonce;                         /* hello: optional; hello_ok: that of the hello, or 1 */
 	bool probe;                             /* sync: requests a summary instead of a page */
 	uint64_t summary;                       /* sync_ok to a probe: a digest of all its registers; 0: this is a page */
 };

@@ -4,7 +4,7 @@
  * The leader starts a round by logging COMPARISON_ENTRY, which changes no state.  Each node that applies the entry computes
  * the checksum of its state at that index (keys/digest.c).  It adds the result to the field of checksum.h:
  *
- *     "checksum":{"index":95,"base":0,"sum":4611686018427387,"state":{"release":"0.6.0","index":90,"sum":73786976294838}}
+ *     "checksum":{"index":95,"base":0,"sum":4611686018427387,"state":{"release":"0.8.0","index":90,"sum":73786976294838}}
  *
  * Only sums of the same index and release are compared.  A mismatch is reported until the two agree in that round or a later
  * one.  It is not repaired, because a bug can make the majority wrong.

@@ -4,7 +4,7 @@
  *     {"commit":7,"truncate":0}        Raft
  *     {"commit":7,"reserved":0}        Paxos
  *
- * The second field makes release 0.3.0 read the record as one without effect.  The record follows the entries that it
+ * The second field has no effect.  The record follows the entries that it
  * covers, so a torn tail cannot leave it without them.  It joins a flush that happens anyway, and gets a flush of its
  * own only in an idle cluster.  A cluster of one needs no record, because it commits its whole log at each start.
  *

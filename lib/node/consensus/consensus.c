@@ -126,8 +126,6 @@ void consensus_stepped(struct consensus *c, const struct stepped *step)
 	c->hooks->stepped(c->env->node, step);
 	cancel_messages_for_past_leader(c, step);
 	outbox_set_leading(c->outbox, step->leads);
-	if (step->from_leader)
-		c->timers.leader_heard_ns = c->env->now_ns;
 	view->commit = later(view->commit, step->commit);
 	if (step->reads_confirmed) {
 		view->confirmed_round = step->reads_confirmed;

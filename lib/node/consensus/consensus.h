@@ -236,8 +236,6 @@ uint64_t evidence_cluster_id(const struct evidence *);
 void evidence_put_request(const struct evidence *, struct buf *body);
 /* At the receiver of that request: appends the fields for its reply. */
 void consensus_put_evidence_reply(struct consensus *, struct wire_text src, struct wire_text request, struct buf *reply);
-/* Examines any message of the leader.  An older release has its lineage only in the messages of the protocol. */
-void evidence_receive(struct evidence *, const struct wire_line *);
 /* Examines the `status_ok` of any peer that is not damaged. */
 void evidence_receive_registers(struct evidence *, const struct wire_line *);
 /* Examines a leader's `status_ok`.  Returns nullptr if the directory may be given up, or else a sentence about that leader. */

@@ -14,7 +14,7 @@
  *
  * 4. Some peer has the value of each of the last 32 chosen Paxos registers.  A quorum has accepted it, but maybe not the leader.
  *    The reply has a bit for each register whose value the peer has.  A long value has the checksum 0, which matches any value.
- *    A confirmed register has the name null, which leaves room for the next ones.  A peer of an older release passes.
+ *    A confirmed register has the name null, which leaves room for the next ones.
  *
  *        {"type":"status","sample_registers":[NAME,CHECKSUM,...]}
  *        {"type":"status_ok",...,"sample_registers":BITS}
@@ -65,8 +65,6 @@ struct evidence {
 	size_t next_register;
 	uint64_t unconfirmed;                   /* a bit for each of them that no peer has reported */
 
-	char leader[WIRE_NAME_BYTES_MAX + 1];   /* the sender of the last lineage */
-	struct lineage_list leader_lineage;
 	bool sample_differs;                    /* in any reply, because a leader may later compact those entries */
 };
 
@@ -299,25 +297,10 @@ void consensus_put_evidence_reply(struct consensus *c, struct wire_text src, str
 
 /* --- The checks --- */
 
-void evidence_receive(struct evidence *e, const struct wire_line *line)
-{
-	struct lineage_list list;
-
-	if (!lineage_parse_message(line, &list))
-		return;
-	snprintf(e->leader, sizeof(e->leader), "%.*s", (int)line->src.len, line->src.p);
-	e->leader_lineage = list;
-}
-
 void evidence_receive_registers(struct evidence *e, const struct wire_line *status)
 {
-	uint64_t found = UINT64_MAX;
-	struct wire_value field;
-
-	wire_line_body(WIRE_NAMES("sample_registers"), status, &field);
-	wire_u64(&field, &found);
 	if (!identity_is_id(e->cluster_id) || e->cluster_id == node_sender(status))
-		e->unconfirmed &= ~found;
+		e->unconfirmed &= ~wire_line_number(WIRE_NAMES("sample_registers"), status);
 }
 
 struct sample_counts { unsigned same_data, different, different_committed; };
@@ -351,11 +334,14 @@ static bool is_same_cluster(const struct evidence *e, const struct wire_line *st
 	return !counts.different && (counts.same_data || node_sender(status) % 2 == 0);
 }
 
-static bool has_shorter_or_other_log(const struct evidence *e)
+static bool has_shorter_or_other_log(const struct evidence *e, const struct wire_line *status)
 {
-	struct lineage_fork fork = lineage_find_fork(&e->lineage.list, &e->leader_lineage);
+	struct lineage_list theirs;
 
-	return lineage_reach(&e->leader_lineage) < e->committed || lineage_fork_divides(fork, e->committed, later(e->last, e->committed));
+	if (!lineage_parse_message(status, &theirs))
+		return false;
+	return lineage_reach(&theirs) < e->committed ||
+	       lineage_fork_divides(lineage_find_fork(&e->lineage.list, &theirs), e->committed, later(e->last, e->committed));
 }
 
 const char *evidence_check(struct evidence *e, const struct wire_line *status)
@@ -365,7 +351,8 @@ const char *evidence_check(struct evidence *e, const struct wire_line *status)
 	struct wire_value field[FIELDS];
 	uint64_t commit = 0, restore_id = 0;
 
-	evidence_receive(e, status);
+	if (consensus_stated_release(status) != RELEASE_SUPPORTED)
+		return CONSENSUS_REFUSED_RELEASE;
 	wire_line_body(WIRE_NAMES("commit_index", "cluster", "sample"), status, field);
 	wire_u64(&field[COMMIT_INDEX], &commit);
 	wire_u64(&field[CLUSTER], &restore_id);
@@ -378,7 +365,7 @@ const char *evidence_check(struct evidence *e, const struct wire_line *status)
 		return "may belong to another cluster, because this directory has lost its cluster id";
 	e->sample_differs |= counts.different_committed > 0;
 	/* A status has the index that clients see, which is at least that of the log. */
-	if (commit < e->committed || e->sample_differs || (wire_text_is(status->src, e->leader) && has_shorter_or_other_log(e)))
+	if (commit < e->committed || e->sample_differs || has_shorter_or_other_log(e, status))
 		return "lacks entries that this directory shows as committed, probably because the disks of a majority were rolled back";
 	return e->unconfirmed ? "and the other reachable nodes lack a register that this directory shows as chosen" : nullptr;
 }

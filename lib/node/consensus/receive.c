@@ -1,8 +1,6 @@
 /* receive: passes a peer's message to the protocol, or to the part of this module that handles its type. */
 #include "lib/node/consensus/state.h"
 
-enum { PRESUMED_LEADER_TIMEOUTS = 3 };
-
 const struct outcome *consensus_receive(struct consensus *c, const struct wire_line *line)
 {
 	uint64_t vote_records = c->timers.vote_records;
@@ -12,18 +10,6 @@ const struct outcome *consensus_receive(struct consensus *c, const struct wire_l
 	if (c->timers.vote_records != vote_records)
 		timers_note_candidate(c, line->src);
 	return outcome;
-}
-
-/*
- * An older release does not state whether it leads.  It cancels its entries when it steps down, but continues to send the
- * other lanes.  Their fragments can delay its heartbeats, so they count for a limited time after the last heartbeat.
- */
-static bool sender_leads(const struct consensus *c, const struct link_news *news)
-{
-	if (news->role != FRAGMENT_ROLE_UNKNOWN)
-		return news->role == FRAGMENT_FROM_LEADER;
-	return news->arrived & 1U << LANE_ENTRIES ||
-	       c->env->now_ns - c->timers.leader_heard_ns < PRESUMED_LEADER_TIMEOUTS * c->env->options->election_max_ns;
 }
 
 void consensus_receive_link_news(struct consensus *c, const struct wire_line *line, const struct link_news *news)
@@ -36,7 +22,7 @@ void consensus_receive_link_news(struct consensus *c, const struct wire_line *li
 	memcpy(name, line->src.p, line->src.len);
 	consensus_step(c, &(struct event){
 		.kind = news->arrived ? EVENT_PEER_SENDING : EVENT_PEER_RECEIVING,
-		.fragment = { .peer = name, .lanes = lanes, .peer_leads = news->arrived && sender_leads(c, news) },
+		.fragment = { .peer = name, .lanes = lanes, .peer_leads = news->leads },
 	});
 }
 

@@ -13,7 +13,6 @@ struct notice_series {
 struct timers {
 	struct notice_series received;
 	uint64_t postponed_until_ns;    /* a node that does not lead has no tick before this time */
-	uint64_t leader_heard_ns;       /* when the last whole message of a leader arrived */
 	uint64_t vote_records;          /* the last vote is durable once this many records are */
 	char candidate[WIRE_NAME_BYTES_MAX + 1];        /* the sender that caused the vote; may be a non-member */
 	uint64_t notice_ns;             /* when the next `flushing` is due */

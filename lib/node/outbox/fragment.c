@@ -128,17 +128,15 @@ const char *fragment_parse_ack(const struct wire_line *line, struct flow_ack *ac
 	return nullptr;
 }
 
-void fragment_write_role(struct buf *b, bool leads)
+void fragment_write_leads(struct buf *b, bool leads)
 {
 	buf_puts(b, leads ? ",\"leads\":true" : ",\"leads\":false");
 }
 
-enum fragment_role fragment_parse_role(const struct wire_line *line)
+bool fragment_parse_leads(const struct wire_line *line)
 {
 	struct wire_value field;
 
 	wire_line_body(WIRE_NAMES("leads"), line, &field);
-	if (field.kind == WIRE_ABSENT)
-		return FRAGMENT_ROLE_UNKNOWN;
-	return wire_true(&field) ? FRAGMENT_FROM_LEADER : FRAGMENT_FROM_NON_LEADER;
+	return wire_true(&field);
 }

@@ -18,10 +18,8 @@ void fragment_write_ack(struct buf *, const struct flow_ack *);
 const char *fragment_parse(const struct wire_line *, struct flow_fragment *, struct buf *data);
 const char *fragment_parse_ack(const struct wire_line *, struct flow_ack *);
 
-/* The field `leads` of a fragment with data.  Older releases do not send it. */
-enum fragment_role { FRAGMENT_ROLE_UNKNOWN, FRAGMENT_FROM_LEADER, FRAGMENT_FROM_NON_LEADER };
-
-void fragment_write_role(struct buf *, bool leads);
-enum fragment_role fragment_parse_role(const struct wire_line *);
+/* The field `leads` of a fragment with data. */
+void fragment_write_leads(struct buf *, bool leads);
+bool fragment_parse_leads(const struct wire_line *);
 
 #endif

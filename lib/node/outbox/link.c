@@ -1,10 +1,10 @@
 /*
  * link: runs lib/core/flow for each peer, and turns its outputs into lines.
  *
- * A node asks whether a peer understands fragments with a request that every release answers:
+ * The previous release sends whole lines, which delay heartbeats, until its peer has replied to this query:
  *
  *     {"type":"status","msg_id":2,"fragments":true}
- *     {"type":"status_ok","fragments":true,"in_reply_to":2}       an older release sends its status instead
+ *     {"type":"status_ok","fragments":true,"in_reply_to":2}
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -20,7 +20,6 @@
 #define WINDOW_BYTES KNOB(LINK_WINDOW_BYTES, 32 << 10)
 #define PARTIAL_BYTES KNOB(LINK_PARTIAL_BYTES, 128 << 20)
 #define LANE_BYTES KNOB(LINK_LANE_BYTES, 256 << 20)
-#define QUERY_ID "2"
 
 enum { LINKS_MAX = 2 * NODE_MEMBERS_MAX, KEEP_BYTES = 1 << 16, ABANDON_TIMEOUTS = 10 };
 static const uint64_t ABANDON_NS_MIN = 10 * UINT64_C(1000000000);
@@ -47,7 +46,7 @@ static void configure(struct outbox *o)
 		.short_bytes = SHORT_BYTES, .fragment_bytes = later(FRAGMENT_BYTES, 4), .window_bytes = WINDOW_BYTES,
 		.message_bytes = message_bytes,
 		.partial_bytes = options->line_max > NODE_LINE_BYTES ? later(PARTIAL_BYTES, LANES * message_bytes) : PARTIAL_BYTES,
-		.retry_ns = options->heartbeat_ns, .query_ns = 2 * options->election_max_ns,
+		.retry_ns = options->heartbeat_ns, .reorder_max_ns = 2 * options->election_max_ns,
 		.abandon_ns = later(ABANDON_NS_MIN, ABANDON_TIMEOUTS * options->election_max_ns),
 		.next_id = env_random_id(o->env) % FIRST_ID_MAX + 1,
 	};
@@ -189,7 +188,7 @@ static void send_fragment(struct outbox *o, const char *peer, const struct flow_
 
 	fragment_write(b, fragment);
 	if (fragment->len)
-		fragment_write_role(b, o->links.leads);
+		fragment_write_leads(b, o->links.leads);
 	outbox_end(o);
 }
 
@@ -201,9 +200,6 @@ static void send_output(struct outbox *o, const char *peer, const struct flow_ou
 		break;
 	case FLOW_FRAGMENT:
 		send_fragment(o, peer, &out->fragment);
-		break;
-	case FLOW_QUERY:
-		outbox_send(o, peer, "\"type\":\"status\",\"msg_id\":" QUERY_ID ",\"fragments\":true");
 		break;
 	}
 }
@@ -248,10 +244,8 @@ void outbox_run_links(struct outbox *o)
 
 void outbox_finish_links(struct outbox *o)
 {
-	for (size_t i = 0; i < o->links.count; i++) {
-		flow_sender_stop_asking(o->links.link[i].sender, o->env->now_ns);
+	for (size_t i = 0; i < o->links.count; i++)
 		commit_notice_hurry(&o->links.link[i].notice);
-	}
 	do
 		outbox_run_links(o);
 	while (o->links.have_more);
@@ -304,14 +298,13 @@ static void receive_fragment(struct outbox *o, const struct wire_line *line, str
 	if (news->why)
 		return;
 	l = open_link(o, line->src);
-	flow_sender_set_support(l->sender, true, now_ns);
 	if (fragment.len && !fragment.offset)
 		flow_receiver_set_trusted(l->receiver, o->hooks->is_member(o->env->node, l->name));
 	if (!flow_receiver_add(l->receiver, &fragment, now_ns))
 		return;
 	l->arrived_ns[fragment.lane] = now_ns;
 	news->arrived = 1U << fragment.lane;
-	news->role = fragment_parse_role(line);
+	news->leads = fragment_parse_leads(line);
 }
 
 static void receive_ack(struct outbox *o, const struct wire_line *line, struct link_news *news)
@@ -332,15 +325,6 @@ static bool mentions_fragments(const struct wire_line *line)
 	return wire_true(&field);
 }
 
-/* A node that is loading its directory replies with another error, and is asked again. */
-static void receive_query_reply(struct outbox *o, const struct wire_line *line)
-{
-	struct link *l = find(o, line->src);
-
-	if (l && (wire_text_is(line->type, "status_ok") || wire_line_number(WIRE_NAMES("code"), line) == WIRE_NOT_SUPPORTED))
-		flow_sender_set_support(l->sender, mentions_fragments(line), o->env->now_ns);
-}
-
 bool outbox_receive(struct outbox *o, const struct wire_line *line, struct link_news *news)
 {
 	*news = (struct link_news){};
@@ -348,9 +332,6 @@ bool outbox_receive(struct outbox *o, const struct wire_line *line, struct link_
 		receive_fragment(o, line, news);
 	else if (wire_text_is(line->type, "fragment_ok"))
 		receive_ack(o, line, news);
-	else if (line->in_reply_to.kind == WIRE_NUMBER && wire_text_is(line->in_reply_to.json, QUERY_ID) &&
-		 (wire_text_is(line->type, "status_ok") || wire_text_is(line->type, "error")))
-		receive_query_reply(o, line);
 	else
 		return false;
 	return true;
@@ -362,7 +343,6 @@ bool outbox_answer_query(struct outbox *o, const struct wire_line *line)
 
 	if (!wire_text_is(line->type, "status") || !mentions_fragments(line))
 		return false;
-	flow_sender_set_support(open_link(o, line->src)->sender, true, o->env->now_ns);
 	outbox_reply(o, &from, TEXT("\"type\":\"status_ok\",\"fragments\":true"));
 	return true;
 }

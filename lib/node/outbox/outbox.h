@@ -73,7 +73,7 @@ void outbox_run_links(struct outbox *);
 uint64_t outbox_links_deadline(const struct outbox *);
 /* True if outbox_run_links has to be called again once the ready lines are written. */
 bool outbox_links_have_more(const struct outbox *);
-/* At the end of the input, no query gets a reply.  Makes the messages ready that wait for one. */
+/* At the end of the input: makes the delayed notices ready, and the messages that the windows allow. */
 void outbox_finish_links(struct outbox *);
 
 /* Each fragment states whether its sender leads at the time when the fragment leaves. */
@@ -84,9 +84,9 @@ struct link_news {
 	const char *why;                /* not nullptr: the line is malformed */
 	unsigned arrived;               /* the lane in which new data has arrived */
 	unsigned acknowledged;          /* the lanes in which the peer has acknowledged new data */
-	enum fragment_role role;        /* of the peer, if data has arrived */
+	bool leads;                     /* data has arrived, and its sender was the leader when it left */
 };
-/* Handles a fragment, an acknowledgment or the reply to a query.  Returns false for any other message. */
+/* Handles a fragment or an acknowledgment.  Returns false for any other message. */
 bool outbox_receive(struct outbox *, const struct wire_line *, struct link_news *);
 /* Call after outbox_receive, until it returns false.  Returns the lines that the peer's fragments have completed. */
 bool outbox_next_delivery(struct outbox *, struct wire_text peer, struct flow_delivery *);

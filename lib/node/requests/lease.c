@@ -19,7 +19,7 @@
  *   which the state ignores expiries that earlier leaders proposed.  It answers keeps once that entry is applied.
  *
  * If each leader counted the full TTL again, frequent elections would keep a lease alive forever.  So from version 3
- * on, when no older node can lead, leaders add up their time in the log (lib/node/keys/lease_idle.c):
+ * on, leaders add up their time in the log (lib/node/keys/lease_idle.c):
  * - The takeover entry marks all leases idle.  While any is idle, the leader logs how long ago it applied that entry.
  *   The next leader deducts this time from the leases that are still idle.
  * - A keep of an idle lease succeeds only after an entry has cleared the mark.  So the last keep of an idle lease was

@@ -13,7 +13,7 @@
  * Only the leader decides, and it uses the ordinary transfer, so elections and safety do not depend on this module.  Every node
  * counts the failures of its peers, because a crash erases a node's own memory and any node may lead next.
  *
- * The fields travel in the messages of the protocol, where older releases ignore them:
+ * The fields travel in the messages of the protocol:
  *
  *     "priority":5            in each message of a node whose priority is not 0
  *     "candidate":true        from the leader, which requests the follower's readiness

@@ -6,7 +6,7 @@
  * the times at which the outbox last moved data.  Those times change only while a link is slow enough to queue data.
  *
  * A follower cannot see the leader's other links.  So the leader reports the forwarded requests that make progress,
- * as ranges of their numbers.  Older releases ignore the field:
+ * as ranges of their numbers.  For example:
  *
  *     {"type":"forward_ok","process":91,"answers":[],"pending":[[7,9],[12,12]]}
  *

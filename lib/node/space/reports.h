@@ -5,7 +5,7 @@
  *
  *     {"type":"append_entries_ok",...,"state_room":0,"log_room":3145728}
  *
- * A message without them means plenty of room.  Older releases ignore the fields and never send them.  A node whose room is
+ * A message without them means plenty of room.  A node whose room is
  * limited by its memory adds `memory_budget`, for the text of refusals.
  *
  * A stalled node adds `snapshot_room`, the size of the largest snapshot that would help it (followers.h).  A leader adds

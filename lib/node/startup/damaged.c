@@ -258,8 +258,6 @@ void damaged_receive(struct node *node, const struct wire_line *line)
 	/* Only nodes send this field.  A leader that has joined later is known in no other way. */
 	if (line->in_reply_to.kind == WIRE_ABSENT && node_sender(line) != IDENTITY_NONE)
 		add_peer(node->damaged, line->src);
-	if (wire_text_is(line->src, node->damaged->leader))
-		evidence_receive(node->damaged->evidence, line);
 	if (wire_text_is(line->type, "hello"))
 		announce_data(node, line->src);
 	else if (line->in_reply_to.kind != WIRE_ABSENT)

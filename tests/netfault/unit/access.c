@@ -239,7 +239,7 @@ static void what_comes_from_a_peer_is_no_init_and_nothing_for_the_network(void *
 
 static void every_message_type_between_nodes_is_classified(void **state)
 {
-	static const char *const others[] = { "forward", "forward_ok", "peer_down", "long_line", "flushing", "identity", "tick", "error",
+	static const char *const others[] = { "forward", "forward_ok", "peer_down", "flushing", "identity", "tick", "error",
 					      "fragment", "fragment_ok" };
 	static const char *const requests[] = { "lease", "keep", "release", "expire" };
 	const char *type;

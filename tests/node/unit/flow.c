@@ -198,14 +198,13 @@ static void sparse_short_messages_cause_no_other_line(void **state)
 		run_for(10 * MS);
 	}
 	assert_int_equal(rig.wholes, 2000);
-	assert_int_equal(rig.fragments + rig.probes + rig.queries, 0);
+	assert_int_equal(rig.fragments + rig.probes, 0);
 }
 
 static void a_burst_of_short_messages_waits_for_the_window_and_stays_whole(void **state)
 {
 	(void)state;
 	rig_start(slow);
-	flow_sender_set_support(rig.sender, true, rig.now_ns);
 	for (int i = 0; i < 2000; i++)
 		offer(0, 4000);
 	assert_in_range(100 * wire_ns(offered_bytes()) / run_until_delivered(rig.messages), 85, 100);
@@ -373,10 +372,10 @@ static void a_peer_that_restarts_after_an_outage_gets_no_stale_message(void **st
 	offer(0, 1000000);
 	offer(1, 1000000);
 	run_for(500 * MS);
-	rig.peer = PEER_DOWN;
+	rig.is_peer_down = true;
 	run_for(2 * SECOND);
 	restart_receiver();
-	rig.peer = PEER_CURRENT;
+	rig.is_peer_down = false;
 	offer(0, 100000);
 	run_for(5 * SECOND);
 	assert_int_equal(rig.message[1].deliveries, 0);
@@ -412,49 +411,22 @@ static void a_peer_that_is_reported_down_is_sent_only_the_first_window(void **st
 	run_until_delivered(offer(0, 4000000));
 	run_for(200 * MS);
 	before = rig.data_bytes;
-	rig.peer = PEER_DOWN;
+	rig.is_peer_down = true;
 	flow_sender_slow_start(rig.sender);
 	offer(0, 2000000);
 	run_for(SECOND);
 	assert_in_range(rig.data_bytes - before, 1, 2 * rig.here.window_bytes);
 }
 
-static void an_old_peer_gets_whole_messages_until_it_is_upgraded(void **state)
+static void a_peer_that_is_down_at_first_gets_the_message_when_it_starts(void **state)
 {
 	(void)state;
 	rig_start(slow);
-	rig.peer = PEER_OLD;
-	for (int i = 0; i < 30; i++)
-		run_until_delivered(offer(0, 100000));
-	assert_int_equal(rig.fragments + rig.probes, 0);
-	rig.peer = PEER_CURRENT;
-	run_for(SECOND);
-	run_until_delivered(offer(0, 100000));
-	assert_int_equal(rig.wholes, 30);
-}
-
-static void a_downgraded_peer_gets_the_pending_message_whole(void **state)
-{
-	(void)state;
-	rig_start(slow);
-	offer(0, 1000000);
-	run_for(500 * MS);
-	rig.peer = PEER_OLD;
-	assert_in_range(run_until_delivered(1) / MS, 0, 1500);
-	assert_int_equal(rig.wholes, 1);
-}
-
-static void a_peer_that_was_down_is_asked_again(void **state)
-{
-	(void)state;
-	rig_start(slow);
-	rig.peer = PEER_DOWN;
+	rig.is_peer_down = true;
 	offer(0, 100000);
 	run_for(SECOND);
-	assert_int_equal(queued_bytes() + rig.fragments, 0);
-	rig.peer = PEER_CURRENT;
-	run_until_delivered(offer(0, 100000));
-	assert_int_equal(rig.wholes, 1);
+	rig.is_peer_down = false;
+	assert_in_range(run_until_delivered(1) / MS, 0, 1000);
 }
 
 /* --- The receiver's limits --- */
@@ -619,7 +591,7 @@ static void disturb(void)
 		};
 		break;
 	case 3:
-		rig.peer = draw(2) ? PEER_CURRENT : draw(2) ? PEER_OLD : PEER_DOWN;
+		rig.is_peer_down = draw(2);
 		break;
 	case 4:
 		run_for(draw(10) ? draw(SECOND) : 15 * SECOND);
@@ -648,7 +620,7 @@ static void random_faults_damage_no_message_and_leave_the_link_usable(void **sta
 		for (int i = 0; i < 300; i++)
 			disturb();
 		rig.link = slow;
-		rig.peer = PEER_CURRENT;
+		rig.is_peer_down = false;
 		run_for(1000 * SECOND);
 		assert_int_equal(queued_bytes(), 0);
 		assert_int_equal(flow_sender_deadline(rig.sender), UINT64_MAX);
@@ -684,9 +656,7 @@ int main(void)
 		FLOW_TEST(a_peer_that_restarts_after_an_outage_gets_no_stale_message),
 		FLOW_TEST(both_ends_free_an_abandoned_message),
 		FLOW_TEST(a_peer_that_is_reported_down_is_sent_only_the_first_window),
-		FLOW_TEST(an_old_peer_gets_whole_messages_until_it_is_upgraded),
-		FLOW_TEST(a_downgraded_peer_gets_the_pending_message_whole),
-		FLOW_TEST(a_peer_that_was_down_is_asked_again),
+		FLOW_TEST(a_peer_that_is_down_at_first_gets_the_message_when_it_starts),
 		FLOW_TEST(a_message_beyond_a_limit_is_refused_and_later_ones_arrive),
 		FLOW_TEST(fragments_after_a_gap_stay_within_the_limit),
 		FLOW_TEST(a_receiver_without_room_for_early_fragments_still_gets_the_message),

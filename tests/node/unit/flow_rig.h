@@ -29,7 +29,7 @@ struct link {
 struct packet {
 	struct packet *next;
 	uint64_t due_ns;
-	enum { WHOLE, FRAGMENT, QUERY, ACK, REPLY } kind;
+	enum { WHOLE, FRAGMENT, ACK } kind;
 	struct flow_fragment fragment;
 	struct flow_ack *ack;
 	char data[];
@@ -40,7 +40,7 @@ static struct pair {
 	struct flow here, there;
 	struct flow_sender *sender;
 	struct flow_receiver *receiver;
-	enum { PEER_CURRENT, PEER_OLD, PEER_DOWN } peer;
+	bool is_peer_down;
 	bool expires;                   /* of the messages that are offered next */
 	uint64_t now_ns, random;
 	uint64_t free_ns;               /* of the first pair: when the link has sent its queue */
@@ -52,7 +52,7 @@ static struct pair {
 	unsigned messages, delivered, overtaken, refused;
 	unsigned last_delivered[FLOW_LANES];
 
-	unsigned wholes, fragments, probes, queries;
+	unsigned wholes, fragments, probes;
 	size_t data_bytes;              /* in fragments */
 	uint64_t wait_ns;               /* the longest that a heartbeat would have waited */
 } rigs[2], *current = rigs;
@@ -82,7 +82,7 @@ static inline void rig_start(struct link link)
 	rig.now_ns = 100 * SECOND;
 	rig.here = rig.there = (struct flow){
 		.short_bytes = 8192, .fragment_bytes = 4096, .window_bytes = 32768, .message_bytes = PATTERN_BYTES,
-		.partial_bytes = 64 << 20, .retry_ns = 50 * MS, .query_ns = 600 * MS, .abandon_ns = 10 * SECOND, .next_id = 1,
+		.partial_bytes = 64 << 20, .retry_ns = 50 * MS, .reorder_max_ns = 600 * MS, .abandon_ns = 10 * SECOND, .next_id = 1,
 	};
 	rig.sender = flow_sender_new(&rig.here);
 	rig.receiver = flow_receiver_new(&rig.there);
@@ -135,7 +135,7 @@ static inline void put_copy(int kind, const struct flow_fragment *f, const struc
 	size_t len = f ? f->len : 0;
 	struct packet *p, **at = &rig.packets;
 
-	if (kind < ACK) {
+	if (kind != ACK) {
 		if (rig.link.queue_bytes && wait_ns && wait_ns + wire_ns(len) > wire_ns(rig.link.queue_bytes))
 			return;
 		rigs->free_ns = due_ns = rig.now_ns + wait_ns + wire_ns(len + (kind == WHOLE ? 0 : HEADER_BYTES));
@@ -205,13 +205,9 @@ static inline void arrive(const struct packet *p)
 {
 	if (p->kind == ACK)
 		flow_sender_ack(rig.sender, p->ack, rig.now_ns);
-	else if (p->kind == REPLY)
-		flow_sender_set_support(rig.sender, rig.peer == PEER_CURRENT, rig.now_ns);
-	else if (p->kind == QUERY && rig.peer != PEER_DOWN)
-		put(REPLY, nullptr, nullptr);
-	else if (p->kind == WHOLE && rig.peer != PEER_DOWN)
+	else if (p->kind == WHOLE && !rig.is_peer_down)
 		deliver(p->data, p->fragment.len);
-	else if (p->kind == FRAGMENT && rig.peer == PEER_CURRENT)
+	else if (p->kind == FRAGMENT && !rig.is_peer_down)
 		receive_fragment(&p->fragment);
 }
 
@@ -220,10 +216,7 @@ static inline void run_sender(void)
 	struct flow_output out;
 
 	while (flow_sender_next(rig.sender, rig.now_ns, &out)) {
-		if (out.kind == FLOW_QUERY) {
-			rig.queries++;
-			put(QUERY, nullptr, nullptr);
-		} else if (out.kind == FLOW_WHOLE) {
+		if (out.kind == FLOW_WHOLE) {
 			rig.wholes++;
 			put(WHOLE, &out.fragment, nullptr);
 		} else {

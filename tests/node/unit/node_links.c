@@ -1,5 +1,5 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
-/* The links of lib/node/outbox: the query, the text of fragments, the flush barrier, and transfers that are sent ahead. */
+/* The links of lib/node/outbox: the text of fragments, the flush barrier, and transfers that are sent ahead. */
 #include "tests/node/unit/node_rig.h"
 
 enum { PIECE_BYTES = 100000, SUBJECT = 5 };
@@ -21,14 +21,11 @@ static void receive_from_peer(const char *body)
 	turn();
 }
 
-static void start_with_reply(const char *reply)
+static void start_with_long_message(void)
 {
 	rig_start((struct setup){ .module = OUTBOX });
 	ship(false, 9000, &(struct shipment){ .lane = LANE_OTHER });
 	turn();
-	expect_sent("n2", "{'type':'status','msg_id':2,'fragments':true}");
-	expect_nothing_sent("n2");
-	receive_from_peer(reply);
 }
 
 /* Acknowledges the fragments that are ready. */
@@ -42,27 +39,10 @@ static void acknowledge(void)
 				    number_in(last, "stream"), number_in(last, "seq") + 1).p);
 }
 
-static void start_with_current_peer(void)
+static void start_with_measured_link(void)
 {
-	start_with_reply("{'type':'status_ok','fragments':true,'in_reply_to':2}");
+	start_with_long_message();
 	acknowledge();
-}
-
-static void a_peer_that_replies_with_its_status_gets_whole_lines(void **state)
-{
-	(void)state;
-	start_with_reply("{'type':'status_ok','understands':3,'in_reply_to':2}");
-	expect_sent("n2", "{'type':'long'}");
-}
-
-static void a_peer_that_is_loading_is_asked_again(void **state)
-{
-	(void)state;
-	start_with_reply("{'type':'error','code':11,'in_reply_to':2}");
-	expect_nothing_sent("n2");
-	node.env.now_ns = outbox_links_deadline(node.outbox);
-	turn();
-	expect_sent("n2", "{'type':'status','fragments':true}");
 }
 
 static void quotation_marks_in_a_fragment_need_no_escape(void **state)
@@ -70,7 +50,7 @@ static void quotation_marks_in_a_fragment_need_no_escape(void **state)
 	const json_t *fragment;
 
 	(void)state;
-	start_with_reply("{'type':'status_ok','fragments':true,'in_reply_to':2}");
+	start_with_long_message();
 	fragment = expect_sent("n2", "{'type':'fragment','seq':0,'lane':3,'offset':0,'common':'n2'}");
 	assert_memory_equal(json_string_value(json_object_get(fragment, "data")), "{'src':'n1','dest':'n2','body':{'type'", 38);
 }
@@ -78,7 +58,7 @@ static void quotation_marks_in_a_fragment_need_no_escape(void **state)
 static void a_long_message_waits_for_its_flush_and_an_urgent_one_overtakes_it(void **state)
 {
 	(void)state;
-	start_with_current_peer();
+	start_with_measured_link();
 	append_entry(write_of(1));
 	ship(true, PIECE_BYTES, &(struct shipment){ .lane = LANE_ENTRIES });
 	outbox_send(node.outbox, "n2", "\"type\":\"heartbeat\"");
@@ -109,7 +89,7 @@ static const char *pieces_for(uint64_t position, uint64_t end, size_t bytes)
 static void a_transfer_is_sent_ahead_and_no_piece_twice(void **state)
 {
 	(void)state;
-	start_with_current_peer();
+	start_with_measured_link();
 	assert_string_equal(pieces_for(1, 3, PIECE_BYTES), "1 2");
 	assert_string_equal(pieces_for(1, 3, PIECE_BYTES), "");
 	assert_string_equal(pieces_for(0, 9, PIECE_BYTES), "");
@@ -118,24 +98,20 @@ static void a_transfer_is_sent_ahead_and_no_piece_twice(void **state)
 	assert_string_equal(pieces_for(2, 3, PIECE_BYTES), "2");
 }
 
-static void short_pieces_and_those_for_an_old_peer_go_one_per_request(void **state)
+static void short_pieces_go_one_per_request(void **state)
 {
 	(void)state;
-	start_with_current_peer();
+	start_with_measured_link();
 	assert_string_equal(pieces_for(1, 9, 100), "1");
-	receive_from_peer("{'type':'status_ok','in_reply_to':2}");
-	assert_string_equal(pieces_for(2, 9, PIECE_BYTES), "2");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		NODE_TEST(a_peer_that_replies_with_its_status_gets_whole_lines),
-		NODE_TEST(a_peer_that_is_loading_is_asked_again),
 		NODE_TEST(quotation_marks_in_a_fragment_need_no_escape),
 		NODE_TEST(a_long_message_waits_for_its_flush_and_an_urgent_one_overtakes_it),
 		NODE_TEST(a_transfer_is_sent_ahead_and_no_piece_twice),
-		NODE_TEST(short_pieces_and_those_for_an_old_peer_go_one_per_request),
+		NODE_TEST(short_pieces_go_one_per_request),
 	};
 
 	return cmocka_run_group_tests_name("node_links", tests, nullptr, nullptr);

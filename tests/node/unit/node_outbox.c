@@ -285,16 +285,16 @@ static void a_request_for_another_leader_starts_a_new_batch(void **state)
 
 static void a_large_batch_is_sent_before_the_turn_ends(void **state)
 {
+	const char *data;
+
 	(void)state;
 	start();
 	forward("n2", 1, json_text("{'padding':'%*s'}", 1 << 18, ""));
 	forward("n2", 2, write_of(20));
-	/* This peer does not understand fragments. */
-	assert_true(outbox_receive(node.outbox, line_from("n2", "{'type':'status_ok','in_reply_to':2}"), &(struct link_news){}));
 	outbox_run_links(node.outbox);
-	expect_sent("n2", "{'epoch':3,'requests':[{'id':1}]}");
-	outbox_send_forwards(node.outbox, 3);
-	expect_sent("n2", "{'requests':[{'id':2}]}");
+	data = json_string_value(json_object_get(expect_sent("n2", "{'type':'fragment','lane':2,'offset':0}"), "data"));
+	assert_non_null(strstr(data, "'epoch':3,"));
+	assert_non_null(strstr(data, "'requests':[{'id':1,"));
 }
 
 static void replies_and_returned_requests_share_one_message_per_process(void **state)

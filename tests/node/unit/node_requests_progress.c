@@ -294,7 +294,9 @@ static void renewals_overtake_a_large_forward_only_within_a_budget(void **state)
 {
 	(void)state;
 	start("n2");
-	large_write("c1", 1);
+	/* These exceed the window, so the lane holds back the requests that do not overtake. */
+	for (int seq = 1; seq <= 5; seq++)
+		large_write("c1", seq);
 	assert_in_range(renewals_that_overtake(100), 20, 40);
 	pass_time(100 * MS);
 	assert_in_range(renewals_that_overtake(100), 10, 20);

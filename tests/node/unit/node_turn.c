@@ -74,30 +74,44 @@ static void reads_of_large_values_are_answered_over_several_turns(void **state)
 	assert_int_equal(count_sent("c1"), COUNT - 2);
 }
 
-static void a_link_adds_little_to_the_output_until_that_is_written(void **state)
+static void ship_long_messages(int count)
+{
+	for (int i = 0; i < count; i++) {
+		buf_printf(outbox_begin(node.outbox, "n2", false), "\"type\":\"long\",\"padding\":\"%*s\"", 100000, "");
+		outbox_ship(node.outbox, &(struct shipment){ .lane = LANE_OTHER, .tracked = true });
+	}
+}
+
+/* A round trip of 10 us opens the window. */
+static void acknowledge_fragments(void)
 {
 	struct link_news news;
+	json_t *last = nullptr;
+
+	for (json_t *body; (body = next_sent("n2"));)
+		last = body;
+	node.env.now_ns += MS / 100;
+	assert_true(outbox_receive(node.outbox, line_from("n2", "{'type':'fragment_ok','stream':%" PRIu64 ",'receiver':1,'next':%" PRIu64 "}",
+							  number_in(last, "stream"), number_in(last, "seq") + 1), &news));
+}
+
+static void a_link_adds_little_to_the_output_until_that_is_written(void **state)
+{
 	size_t before;
 
 	(void)state;
 	start("n1");
-	for (int i = 0; i < 40; i++) {
-		buf_printf(outbox_begin(node.outbox, "n2", false), "\"type\":\"long\",\"padding\":\"%*s\"", 100000, "");
-		outbox_ship(node.outbox, &(struct shipment){ .lane = LANE_OTHER });
-	}
-	/* An older release has no window, and gets whole lines. */
-	assert_true(outbox_receive(node.outbox, line_from("n2", "{'type':'status_ok','in_reply_to':2}"), &news));
-	outbox_run_links(node.outbox);
-	assert_in_range(outbox_ready(node.outbox).len, 100000, NODE_STAGE_BYTES / 2);
-	assert_true(outbox_links_have_more(node.outbox));
-	while (outbox_ready(node.outbox).len < NODE_STAGE_BYTES)
-		outbox_run_links(node.outbox);
+	ship_long_messages(40);
+	for (outbox_run_links(node.outbox); !outbox_links_have_more(node.outbox); outbox_run_links(node.outbox))
+		acknowledge_fragments();
+	assert_in_range(outbox_ready(node.outbox).len, NODE_STAGE_BYTES / 4, NODE_STAGE_BYTES / 2);
+	acknowledge_fragments();
+	buf_printf(outbox_begin_to_client(node.outbox, TEXT("c1")), "\"padding\":\"%*s\"", (int)NODE_STAGE_BYTES, "");
+	outbox_end_to_client(node.outbox);
 	before = outbox_ready(node.outbox).len;
 	outbox_run_links(node.outbox);
-	assert_in_range(outbox_ready(node.outbox).len - before, 100000, 101000);
-	while (outbox_links_have_more(node.outbox))
-		outbox_run_links(node.outbox);
-	assert_int_equal(count_sent("n2"), 40);
+	assert_in_range(outbox_ready(node.outbox).len - before, 4000, 40000);
+	assert_true(outbox_links_have_more(node.outbox));
 }
 
 static void waiting_input_excuses_the_silence_of_followers_for_a_limited_time(void **state)

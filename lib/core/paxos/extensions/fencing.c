@@ -44,10 +44,9 @@ void paxos_fencing_hello_answered(struct paxos_fencing *fencing, struct paxos_pe
 		send_challenge(fencing, p);
 }
 
-/* An older release returns no nonce.  Its reply is trusted as far as its hello would be. */
 void paxos_fencing_receive_hello_reply(struct paxos_peer *p, const struct paxos_message *m)
 {
-	if (p->hello_request.nonce != 0 && (m->nonce == p->hello_request.nonce || m->nonce == 0))
+	if (p->hello_request.nonce != 0 && m->nonce == p->hello_request.nonce)
 		expect_incarnation(p, m->incarnation, false);
 }
 

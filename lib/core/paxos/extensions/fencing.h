@@ -16,7 +16,7 @@
 
 #include "lib/core/paxos/state/server.h"
 
-/* In the reply to a hello without a nonce.  An older release sends 0. */
+/* In the reply to a hello without a nonce. */
 enum { PAXOS_NO_NONCE = 1 };
 
 struct paxos_fencing {

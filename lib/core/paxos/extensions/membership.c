@@ -114,7 +114,7 @@ enum paxos_refusal paxos_membership_propose(struct paxos_membership *membership,
 	struct paxos_server *s = membership->server;
 	const struct paxos_config *in_force = paxos_config_in_force(s);
 	struct paxos_quorums before = *paxos_quorums_in_force(s);
-	/* An older release has changed the voters.  A joiner with count1 alone may have used the least count2 since. */
+	/* A configuration without quorums has changed the voters.  A joiner with count1 alone may have used the least count2 since. */
 	bool count2_is_unknown = !in_force->stated && in_force->epoch > 0 && before.count1;
 
 	assert(!paxos_config_is_pending(s));

@@ -115,7 +115,6 @@ static struct survey survey_members(const struct paxos_server *s)
 	struct survey survey = { .has_abstainer = paxos_roles_abstains(s), .all_agree = true };
 
 	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++) {
-		/* An older release always reports 0. */
 		bool agrees = p->roles.requested_quorums == s->self.requested_quorums;
 		/* Quorums for fewer voters might keep out a learner that is about to be promoted. */
 		bool is_catching_up = p->is_learner && !p->roles.abstains && !p->membership.catch_up.is_caught_up &&

@@ -7,7 +7,7 @@
 /* A sender may set a flag in the middle of a series.  The series keeps the flags of its first page. */
 static bool continues(const struct paxos_pages *p, const struct paxos_message *m)
 {
-	return (!m->digest || m->digest == p->digest) && m->incarnation == p->incarnation &&
+	return m->digest == p->digest && m->incarnation == p->incarnation &&
 	       (m->complete || !p->complete) && (m->known || m->complete || !p->known);
 }
 

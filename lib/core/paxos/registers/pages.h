@@ -3,7 +3,7 @@
  *
  * The sender lists registers in the order of its table, and a restart changes that order.  So each page carries a
  * digest of the names that precede it in the table.  The reader computes the same digest over the names that it has
- * received, and starts again if the two differ.  A page without a digest comes from an older release and is trusted.
+ * received, and starts again if the two differ.
  */
 #ifndef PAXOS_REGISTERS_PAGES_H
 #define PAXOS_REGISTERS_PAGES_H

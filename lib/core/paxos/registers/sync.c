@@ -185,7 +185,7 @@ static void request_page(struct paxos_registers *r, const char *name, struct pax
 
 static void receive_summary(struct paxos_registers *r, const struct paxos_message *m, struct paxos_source *source)
 {
-	/* The backoff is for a probe that is lost, or that an older release answers with a page. */
+	/* The backoff is for a probe that is lost. */
 	if (!source->is_reading)
 		source->pages.requested_ns = source->pages.timeout_ns = 0;
 	if (m->summary == paxos_table_summary(r))

@@ -8,8 +8,6 @@
  * - A voter of the previous epoch reads all useful sources in parallel, because clients wait for it.
  * - A newcomer lacks most values, so it reads one source at a time, and waits a while for a synced one.  If a page is overdue it
  *   adds a second source, and continues with the one that delivers first.
- *
- * An older release replies to a probe with its first page.
  */
 #ifndef PAXOS_REGISTERS_SYNC_H
 #define PAXOS_REGISTERS_SYNC_H

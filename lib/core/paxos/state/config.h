@@ -9,7 +9,7 @@
  * A configuration's version is one more than that of the configuration from which it was made.  If it is chosen after any other
  * one, it is void, and all servers treat it as a no-op.  That can happen: one leader proposes a change in slot s + 1, the next
  * misses it and gets another change chosen in slot s, and a third finds the first change and must propose it again.
- * Configurations of version 0 come from an older release.  They may follow each other, but not one that has a version.
+ * Stored configurations may have no version, which counts as 0.  They may follow each other, but not one that has a version.
  *
  * A candidate needs a phase 1 quorum of the configuration in force and of each pending one that it finds.  Then only one value
  * is chosen in a slot s.  Let C be the configuration of s, chosen in slot k < s, and first in ballot b:

@@ -90,7 +90,7 @@ static void decide_with_wait(struct raft_readmission *readmission, bool all_have
 }
 
 /*
- * An initial member needs a majority of the initial members.  A joiner that a leader of release 0.1.0 has promoted without its
+ * An initial member needs a majority of the initial members.  A joiner that a stored configuration promotes without its
  * incarnation needs a majority of the current voters.  But the leader of an established cluster records every joiner's
  * incarnation, so there a configuration without it is old, and means a former directory.
  */

@@ -31,7 +31,6 @@
  *   have acknowledged may be lost.
  * - A readmitted server has lost its known incarnations, so it vouches for no initial member.
  * - A sole initial member has no server to ask.  If others have joined since, it must return as a joiner.
- * - A server of release 0.1.0 does not know `hello`, so it vouches for no directory.
  */
 #ifndef RAFT_EXTENSIONS_READMISSION_H
 #define RAFT_EXTENSIONS_READMISSION_H

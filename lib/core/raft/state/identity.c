@@ -30,7 +30,7 @@ void raft_identity_configure(struct raft_identity *self, const struct raft_confi
 }
 
 /*
- * A voter by incarnation stays one if a leader of release 0.1.0 later records no incarnations.  Only a committed
+ * A voter by incarnation stays one if a later configuration has no incarnations.  Only a committed
  * configuration gives that right, because another may be rolled back.  The server also adds itself to the known
  * incarnations: it then never vouches for an unknown directory, even after it has left and joined again.
  */
@@ -57,7 +57,7 @@ bool raft_identity_votes_in(const struct raft_identity *self, const struct raft_
 }
 
 /*
- * A leader of release 0.1.0 may have promoted this learner by an entry that has not arrived yet.  That does not hold for a
+ * An entry without incarnations, which has not arrived yet, may have promoted this learner.  That does not hold for a
  * learner with a recorded incarnation: its entry may be rolled back, and then the vote of the former directory counts.
  */
 bool raft_identity_vote_counts_unrecorded(const struct raft_identity *self, const struct raft_config *latest)

@@ -8,7 +8,7 @@
  * Invariant: an acknowledgment or a vote counts only if it reports the incarnation that the configuration records for its
  * sender.  Where that is 0, a vote also counts if it has the field `votes`.
  *
- * A configuration records 0 for an initial member, and a leader of release 0.1.0 records 0 for every member.  Such a member
+ * A configuration records 0 for an initial member, and a stored one may have 0 for every member.  Such a member
  * reports 0 once it knows that it is the first of its name, so it looks like a server without incarnations.
  */
 #ifndef RAFT_STATE_IDENTITY_H
