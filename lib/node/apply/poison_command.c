@@ -20,14 +20,7 @@
  * Only the log stores these decisions.  Entries are scanned when they commit, ahead of the program, so after a restart
  * a skipped command is not tried again.
  *
- * A log of release 0.1.0 has neither entry, yet clients got replies.  So skipping needs more evidence if neither such
- * an entry nor the version 3 mark precedes the command, and no client waits for it here.  The command gets several
- * timeouts, or a second try after a crash.  Then the leader logs
- *
- *     {"type":"stuck","index":8,"node":"n1"}
- *
- * and transfers its leadership.  The next leader has an answer, or skips the command because it has failed on two
- * nodes.
+ * The start of a stored log may have commands without decisions: see poison_old.h.
  */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
@@ -39,9 +32,7 @@
 
 enum {
 	SCANS_PER_TURN = 8192,          /* entries */
-	LEGACY_TIMEOUTS = 4,            /* times --machine-timeout */
-	TRANSFER_ATTEMPTS = 8,          /* after these, assume that no other voter can lead */
-	SILENT_ENTRIES_MAX = 4096,      /* without a decision; beyond that, assume that an older release leads */
+	SILENT_ENTRIES_MAX = 4096,      /* without a decision; beyond that, assume that the log has none */
 };
 
 enum { TYPE, UPTO, INDEX, NODE };       /* fields of an entry */
@@ -72,7 +63,7 @@ static void roll_back(struct apply *a)
 	struct poison *poison = &a->poison;
 
 	queue_release(&poison->held_replies);
-	poison->stuck = poison->timeouts = 0;
+	poison->stuck = poison->old.timeouts = 0;
 	poison->failure.crashed = poison->failure.restart = false;
 	snapshot_roll_back(a);
 }
@@ -112,7 +103,7 @@ static void scan_entry(struct apply *a, uint64_t index, struct wire_text text)
 	if (wire_is(&field[TYPE], "apply")) {
 		poison->last_command = index;
 		if (!poison->last_decision)
-			poison->legacy = index;
+			poison->old.last = index;
 	} else if (wire_is(&field[TYPE], "answered") && wire_u64(&field[UPTO], &number)) {
 		poison->last_decision = index;
 		/* A decision covers only earlier entries.  Otherwise uncommitted ones could be submitted. */
@@ -122,9 +113,9 @@ static void scan_entry(struct apply *a, uint64_t index, struct wire_text text)
 		skip(a, number);
 	} else if (wire_is(&field[TYPE], "stuck") && wire_u64(&field[INDEX], &number)) {
 		if (wire_is(&field[NODE], a->env->id))
-			poison->failure.stuck_here = number;
+			poison->old.stuck_here = number;
 		else
-			poison->failure.stuck_elsewhere = number;
+			poison->old.stuck_elsewhere = number;
 	}
 }
 
@@ -170,7 +161,7 @@ void poison_reset(struct apply *a, uint64_t index)
 	poison->stuck = 0;
 	poison->scanned = poison->last_command = poison->final = index; /* later entries are scanned again */
 	poison->last_decision = has_version_3(a) ? index : 0;
-	poison->legacy = 0;
+	poison->old = (struct poison_old){ .timeouts = poison->old.timeouts };
 	poison->failure = (struct poison_failure){};
 }
 
@@ -184,24 +175,18 @@ void poison_release(struct apply *a)
 
 void poison_report_reply(struct apply *a, uint64_t index, struct wire_text fields)
 {
-	a->poison.timeouts = 0;
+	a->poison.old.timeouts = 0;
 	if (!runs_program(a) || index <= a->poison.final)
 		a->hooks->reply_ready(a->env->node, index, 0, fields);
 	else if (a->hooks->any_write_waits(a->env->node))
 		queue_push(&a->poison.held_replies, index, &(struct origin){ .src = TEXT("") }, fields);
 }
 
-/* True if a client may have a reply to this command although the log does not record that. */
-static bool may_have_reply(const struct apply *a, uint64_t index)
-{
-	return index <= a->poison.legacy && !a->hooks->write_waits(a->env->node, index);
-}
-
 bool apply_machine_hangs(struct apply *a, uint64_t index)
 {
 	if (index <= a->poison.final)
 		return false;
-	if (a->env->real_time && may_have_reply(a, index) && ++a->poison.timeouts < LEGACY_TIMEOUTS)
+	if (poison_old_extends_timeout(a, index))
 		return true;
 	a->poison.stuck = index;
 	/* In lockstep the machine is not polled again, so the command counts as not submitted. */
@@ -223,9 +208,7 @@ enum machine_verdict apply_machine_failed(struct apply *a, uint64_t index)
 	a->poison.stuck = index;
 	a->submitted = a->applied;
 	failure->crashed = true;
-	failure->restart = may_have_reply(a, index) && failure->retried != index;
-	if (failure->restart)
-		failure->retried = index;
+	failure->restart = poison_old_retries(a, index);
 	env_repeat_turn(a->env);
 	env_wake(a->env);
 	return failure->restart ? MACHINE_RETRIES : MACHINE_WAITS;
@@ -276,33 +259,13 @@ static void propose_verdict(struct apply *a, bool skips)
 		a->poison.barrier = index;
 }
 
-static bool has_other_voters(const struct apply *a)
-{
-	struct members all;
-
-	consensus_members(a->consensus, &all);
-	for (uint32_t i = 0; i < all.count; i++)
-		if (all.member[i].voter && !env_is_self(a->env, all.member[i].name))
-			return true;
-	return false;
-}
-
 /* Skips the command, unless a client may have its reply and another node's program may still answer it. */
 static void decide_stuck(struct apply *a)
 {
-	struct poison_failure *failure = &a->poison.failure;
-	uint64_t stuck = a->poison.stuck, now_ns = a->env->now_ns;
-	bool skips = !may_have_reply(a, stuck) || failure->stuck_elsewhere == stuck || !has_other_voters(a);
+	enum poison_verdict verdict = poison_old_decide(a, a->poison.stuck);
 
-	if (skips || failure->stuck_here != stuck) {
-		propose_verdict(a, skips);
-	} else if (now_ns >= failure->transfer_ns && failure->transfers == TRANSFER_ATTEMPTS) {
-		propose_verdict(a, true);
-	} else if (now_ns >= failure->transfer_ns) {
-		failure->transfers++;
-		failure->transfer_ns = now_ns + 2 * a->env->options->election_max_ns;
-		consensus_transfer(a->consensus, "");
-	}
+	if (verdict != POISON_WAIT)
+		propose_verdict(a, verdict == POISON_SKIP);
 }
 
 /* Rule 4.  Returns false if the protocol refuses the entry. */
@@ -316,7 +279,7 @@ static bool start_deciding(struct apply *a)
 	poison->deciding_epoch = a->view->epoch;
 	poison->barrier = index;
 	poison->proposed_final = poison->final;
-	poison->failure.transfers = 0;
+	poison->old.transfers = 0;
 	return true;
 }
 
@@ -329,7 +292,7 @@ void poison_decide(struct apply *a)
 		return;
 	/* A late answer would be late at each replay too, so it counts only if a client may have it. */
 	if (poison->stuck && !poison->failure.crashed && a->applied >= poison->stuck &&
-	    (poison->stuck <= poison->final || poison->stuck <= poison->legacy || !has_version_3(a)))
+	    (poison->stuck <= poison->final || poison->stuck <= poison->old.last || !has_version_3(a)))
 		poison->stuck = 0;
 	if ((!poison->stuck && replied <= poison->final) || !view_can_propose(a->view))
 		return;

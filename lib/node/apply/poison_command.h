@@ -6,16 +6,13 @@
 #ifndef NODE_APPLY_POISON_COMMAND_H
 #define NODE_APPLY_POISON_COMMAND_H
 
-#include "lib/node/apply/apply.h"
+#include "lib/node/apply/poison_old.h"
 #include "lib/node/kit/queue.h"
 
 /* The attempts to get past the command that the program is stuck on. */
 struct poison_failure {
 	bool crashed;                   /* the program has crashed or printed garbage; otherwise it may still reply */
 	bool restart;                   /* the next turn restarts the program for a second try */
-	uint64_t retried;               /* the last command that was given a second try */
-	uint64_t stuck_here, stuck_elsewhere;   /* the commands in the last `stuck` entries of this node and of another */
-	uint64_t transfers, transfer_ns;        /* attempts to transfer the leadership, and when the next is due */
 };
 
 struct poison {
@@ -23,7 +20,6 @@ struct poison {
 	uint64_t scanned;               /* the entries up to here were searched for decisions */
 	uint64_t last_command;          /* the last of those entries that is a client's command */
 	uint64_t last_decision;         /* the last of those entries that is a decision or a version mark, or 0 */
-	uint64_t legacy;                /* the last command before the first such entry: release 0.1.0 may have logged it */
 	uint64_t final;                 /* the commands up to here are `answered`, and can no longer be skipped */
 	uint64_t *skipped;              /* the commands after the newest snapshot that are skipped */
 	size_t skipped_count, skipped_room;
@@ -31,8 +27,8 @@ struct poison {
 	/* This node's program. */
 	struct queue held_replies;      /* the results of commands after `final`; key: the index */
 	uint64_t stuck;                 /* the command that it does not answer, or 0 */
-	uint64_t timeouts;              /* how often it has timed out on a legacy command */
 	struct poison_failure failure;
+	struct poison_old old;
 
 	/* This node's decisions as a leader. */
 	uint64_t deciding_epoch;        /* the epoch in which it has proposed its first `answered` */
@@ -51,7 +47,7 @@ void poison_report_reply(struct apply *, uint64_t index, struct wire_text fields
 void poison_decide(struct apply *);
 /* True if no submitted command can still be skipped, so that the state may be saved. */
 bool poison_state_is_final(const struct apply *);
-/* True if the state is not final, and the leader is one that logs decisions. */
+/* True if the state is not final, and the log has recent decisions. */
 bool poison_expects_decision(const struct apply *);
 /* The state is now that of a snapshot from an earlier process or from another node. */
 void poison_reset(struct apply *, uint64_t index);

@@ -32,7 +32,7 @@ void kv_drop_replies_prepare(const struct kv *kv, struct buf *command)
 	uint64_t deletions = deletions_bytes(&kv->deletions, kv->applied);
 
 	buf_puts(command, "{\"type\":\"drop_replies\",");
-	if (kv->version >= KV_SHARES_VERSION)
+	if (kv->rules.has_shares)
 		buf_puts(command, "\"largest\":true,");
 	if (replies >= sessions && replies >= deletions)
 		buf_printf(command, "\"keep\":%ju}", (uintmax_t)(replies / SPARED_FRACTION));
@@ -81,12 +81,12 @@ static void drop_replies_apply(struct kv *kv, uint64_t index, const struct reque
 	uint64_t keep;
 	bool starts_with_largest;
 
-	if (kv->version < 5) {
+	if (!kv->rules.drops_replies) {
 		answer_error(answer, WIRE_NOT_SUPPORTED, wire_code_text(WIRE_NOT_SUPPORTED));
 		return;
 	}
 	wire_body(WIRE_NAMES("keep", "sessions", "deletions", "largest"), q->body, field);
-	starts_with_largest = kv->version >= KV_SHARES_VERSION && wire_true(&field[LARGEST]);
+	starts_with_largest = kv->rules.has_shares && wire_true(&field[LARGEST]);
 	if (wire_u64(&field[KEEP], &keep)) {
 		if (starts_with_largest)
 			sessions_drop_largest_replies(&kv->sessions, keep);

@@ -81,7 +81,7 @@ static void apply_tick(struct kv *kv, uint64_t index, const struct request *q, s
 	struct tick tick;
 	uint64_t budget;
 
-	if (kv->version < 4 || !parse_tick(q->body, &tick)) {
+	if (!kv->rules.has_timers || !parse_tick(q->body, &tick)) {
 		answer_error(answer, WIRE_MALFORMED, "the tick is invalid");
 		return;
 	}

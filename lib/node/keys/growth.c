@@ -14,7 +14,7 @@ uint64_t growth_session_bytes(const struct kv *kv, uint64_t count)
 
 static uint64_t dropped_reply_bytes(const struct kv *kv)
 {
-	return kv->sessions.dropped * (kv->version >= 5 ? ABBREVIATED_BYTES : DROPPED_BYTES);
+	return kv->sessions.dropped * (kv->rules.drops_replies ? ABBREVIATED_BYTES : DROPPED_BYTES);
 }
 
 /* It leaves out the digits of the indexes, so that it changes only when a command changes keys or leases. */

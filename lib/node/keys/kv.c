@@ -72,7 +72,7 @@ struct record *state_put(struct kv *kv, uint64_t index, const struct key *key, s
 
 void state_delete(struct kv *kv, uint64_t index, const struct key *key, struct record *r)
 {
-	if (kv->version >= 4)
+	if (kv->rules.records_deletions)
 		deletions_record(&kv->deletions, key->text, index);
 	if (!r)
 		return;
@@ -187,9 +187,9 @@ uint64_t kv_fingerprint(const struct kv *kv)
 		sum += session_fingerprint(&kv->sessions, s);
 	for (const struct lease *lease = kv->leases.oldest; lease; lease = lease->newer)
 		sum += lease_fingerprint(lease);
-	if (kv->version >= 3)
+	if (kv->rules.has_offset)
 		sum += fold(kv->offset, kv->jumped, (struct wire_text){ "offset", 6 });
-	if (kv->version >= 4)
+	if (kv->rules.has_timers)
 		sum += expiry_fingerprint(&kv->expiry) + deletions_fingerprint(&kv->deletions);
 	if (kv->sessions.strict)
 		sum += fold(kv->sessions.forgotten, kv->sessions.stamp, (struct wire_text){ "stamp", 5 });
@@ -199,5 +199,5 @@ uint64_t kv_fingerprint(const struct kv *kv)
 		if (share->forgotten > kv->sessions.forgotten)
 			sum += fold(share->forgotten, share->client, (struct wire_text){ "client", 6 });
 	}
-	return kv->version == 1 ? sum : fold(sum, kv->leases.since, (struct wire_text){ 0 });
+	return kv->rules.has_leases ? fold(sum, kv->leases.since, (struct wire_text){}) : sum;
 }

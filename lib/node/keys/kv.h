@@ -34,7 +34,6 @@
 #include <stdint.h>
 
 enum {
-	KV_SHARES_VERSION = 6,                  /* divides the limits on sessions and leases among the clients */
 	KV_SESSION_ID_BYTES_MAX = 64,
 	KV_ANSWERS_KEPT = 16,                   /* of a session */
 	KV_DEPTH_MAX = 100,                     /* containers in each other, of a key or a value: more than wire lets pass */
@@ -122,17 +121,10 @@ void kv_drop_idle_replies_prepare(const struct kv *, uint64_t idle_index, struct
 
 /* --- Applying and reading --- */
 
-/* The command, no object, that makes the state one of version 2 and does nothing else.  Release 0.1.0 does not take it into its log. */
+/* The mark of version 2, which does nothing else. */
 #define KV_COMMAND_VERSION "[\"version\",2]"
 
-/*
- * Which commands the state has seen: 1, those of release 0.1.0; 2, conditions, leases and locks too.  A node of that release gives another
- * answer to a command of version 2 than this one, so none may be in a log that it reads.
- * 3: the entry ["version",3,ID,JUMP] was applied (consensus/upgrade.c).
- * 4: its mark (mark.h) was applied.  It adds timers (expiry.h), `get`, `absent`, `brief` and long transactions.
- * 5: likewise.  It adds batches (batch.h), and the entry that drops stored replies.
- * 6: likewise.  Each client has a share of the sessions (session_shares.c) and of the leases (lease_shares.c).
- */
+/* The version of the store, which selects the rules of its commands: see rules.h. */
 uint32_t kv_version(const struct kv *);
 
 /*

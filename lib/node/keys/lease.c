@@ -107,10 +107,9 @@ bool lease_has_id(const struct lease *lease, const struct wire_value *id)
 	return lease && (id->kind == WIRE_ABSENT || (wire_u64(id, &number) && number == lease->index));
 }
 
-/* Older nodes ignore the field, so it has no effect while they may apply the same log. */
 static bool names_id(const struct kv *kv, const struct request *q)
 {
-	return q->lease_id.kind != WIRE_ABSENT && kv->version >= 3;
+	return q->lease_id.kind != WIRE_ABSENT && kv->rules.obeys_lease_id;
 }
 
 bool lease_guard(const struct kv *kv, const struct request *q, struct buf *answer)

@@ -26,7 +26,7 @@ void leases_take_over(struct kv *kv, uint64_t index)
 
 	kv->leases.since = index;
 	kv->leases.uncounted = false;
-	for (struct lease *lease = kv->leases.oldest; lease && kv->version >= 3; lease = lease->newer) {
+	for (struct lease *lease = kv->leases.oldest; lease && kv->rules.counts_idle_time; lease = lease->newer) {
 		if (restored)
 			lease_set_idle(&kv->leases, lease, false);
 		lease_set_idle(&kv->leases, lease, true);
@@ -66,7 +66,7 @@ bool leases_idle_apply(struct kv *kv, struct wire_text command)
 	struct wire_value field[3];
 	uint64_t since, elapsed_ms;
 
-	if (kv->version < 3)
+	if (!kv->rules.counts_idle_time)
 		return false;
 	wire_body(WIRE_NAMES("since", "elapsed", "renewed"), command, field);
 	if (wire_u64(&field[0], &since) && since == kv->leases.since && wire_u64(&field[1], &elapsed_ms))

@@ -9,7 +9,7 @@
 
 uint64_t leases_capacity(const struct kv *kv)
 {
-	return (kv->version >= KV_SHARES_VERSION ? 2 : 1) * (uint64_t)KV_LEASES_MAX;
+	return (kv->rules.has_shares ? 2 : 1) * (uint64_t)KV_LEASES_MAX;
 }
 
 static uint64_t held_by(const struct share *share)
@@ -21,7 +21,7 @@ static bool has_room(const struct kv *kv, const struct share *share)
 {
 	uint64_t unused = leases_capacity(kv) - kv->leases.count;
 
-	return unused > (kv->version >= KV_SHARES_VERSION ? held_by(share) : 0);
+	return unused > (kv->rules.has_shares ? held_by(share) : 0);
 }
 
 bool lease_admit(struct kv *kv, struct wire_text name, struct buf *answer)
@@ -33,7 +33,7 @@ bool lease_admit(struct kv *kv, struct wire_text name, struct buf *answer)
 	share = shares_find(&kv->leases.shares, client_id_of(name));
 	if (has_room(kv, share))
 		return true;
-	if (kv->version >= KV_SHARES_VERSION && held_by(share) < kv->leases.count)
+	if (kv->rules.has_shares && held_by(share) < kv->leases.count)
 		answer_error(answer, WIRE_ABORT, "there are too many leases: this client has used up its share");
 	else
 		answer_error(answer, WIRE_ABORT, KV_LIMIT_TEXT(kv, "there are too many leases", "the limit is 65536"));

@@ -5,7 +5,7 @@
  *     {"lease":"a","ttl":10000,"index":5,"last":5}
  *     {"lease":"b","ttl":10000,"index":7,"last":9,"idle":2500,"counted":400}
  *
- * The first line makes release 0.1.0 refuse the snapshot; a state of version 1 has none of these lines.  A bound key
+ * A state of version 1 has none of these lines.  A bound key
  * names its lease in its own line.  Locks have no key line, and follow all keys so that those load in order:
  *
  *     {"lock":"job","lease":"a","token":5}
@@ -62,7 +62,7 @@ static void prepare_lock_line(struct lock_lines *all, const struct lease *lease)
 
 void leases_write(struct kv *kv, struct buf *lines)
 {
-	if (kv->version == 1)
+	if (!kv->rules.has_leases)
 		return;
 	kv->snapshot.locks.at = must_calloc(kv->leases.count, sizeof(struct lock_line));
 	answer_constant(lines, "{\"version\":2,\"last\":");
@@ -160,7 +160,7 @@ static bool load_lease(struct kv *kv, const struct lease_line *line, struct wire
 	bool idle = line->idle.kind != WIRE_ABSENT;
 	struct lease *lease;
 
-	if (idle && (kv->version < 3 || !wire_u64(&line->idle, &idle_ms) || !wire_u64(&line->counted, &counted_ms)))
+	if (idle && (!kv->rules.counts_idle_time || !wire_u64(&line->idle, &idle_ms) || !wire_u64(&line->counted, &counted_ms)))
 		return false;
 	if (!wire_u64(&line->ttl, &ttl) || !request_ttl_is_good(ttl) || !wire_u64(&line->index, &index) ||
 	    !wire_u64(&line->last, last) || *last < index || idle_ms > ttl || counted_ms > idle_ms)
@@ -181,7 +181,7 @@ bool lease_load(struct kv *kv, const struct lease_line *line, uint64_t *newest)
 	char text[KV_LEASE_BYTES_MAX + 1];
 	struct wire_text name;
 
-	if (kv->version == 1 || !wire_string(&line->lease, text, KV_LEASE_BYTES_MAX) || !*text)
+	if (!kv->rules.has_leases || !wire_string(&line->lease, text, KV_LEASE_BYTES_MAX) || !*text)
 		return false;
 	name = (struct wire_text){ .p = text, .len = strlen(text) };
 	if (line->lock.kind != WIRE_ABSENT)

@@ -261,7 +261,7 @@ bool kv_lease_over(struct kv *kv, uint64_t now_ns, struct buf *command, uint64_t
 	if (report_elapsed(leases, now_ns, command))
 		return true;
 	*next_ns = leases->idle && leases->report_ns < leases->soonest_ns ? leases->report_ns : leases->soonest_ns;
-	if (!leases->uncounted || kv->version < 3)
+	if (!leases->uncounted || !kv->rules.counts_idle_time)
 		return false;
 	if (now_ns < leases->takeover_ns) {
 		*next_ns = earlier(*next_ns, leases->takeover_ns);

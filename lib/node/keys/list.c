@@ -38,7 +38,7 @@ static void seek(struct tree_walk *walk, const struct kv *kv, const struct reque
 		tree_seek(walk, &kv->records.tree, first, false);
 }
 
-/* A logged request ignores the field, as older nodes do. */
+/* A logged request ignores the field. */
 static bool has_flag(const struct request *q, const struct wire_names *name)
 {
 	struct wire_value flag;

@@ -20,7 +20,7 @@ static bool parse_timer(const struct kv *kv, const struct wire_value *field, uin
 	*t = (struct stored_timer){ .state = TIMER_NONE };
 	if (!is_pending && !is_running)
 		return true;
-	if (kv->version < 4 || (is_pending && is_running))
+	if (!kv->rules.has_timers || (is_pending && is_running))
 		return false;
 	if (is_running) {
 		t->state = TIMER_RUNNING;
@@ -92,9 +92,9 @@ bool kv_snapshot_load(struct kv *kv, const char *line, size_t len)
 	else if (field[LEASE].kind != WIRE_ABSENT)
 		good = load_lease_line(kv, text, field, &index);
 	else if (field[DELETED].kind != WIRE_ABSENT)
-		good = kv->version >= 4 && deletions_load(&kv->deletions, &field[DELETED], &index);
+		good = kv->rules.records_deletions && deletions_load(&kv->deletions, &field[DELETED], &index);
 	else
-		good = (field[SESSION].kind != WIRE_ABSENT || kv->version >= 3) &&
+		good = (field[SESSION].kind != WIRE_ABSENT || kv->rules.has_offset) &&
 		       session_load_line(&kv->sessions, text, &index);
 	if (good && index > kv->applied)
 		kv->applied = index;

@@ -1,7 +1,7 @@
 /* kv_machine: lib/node/keys behind machine.h. */
 #include "lib/node/keys/kv.h"
 #include "lib/base/err.h"
-#include "lib/node/keys/expiry.h"
+#include "lib/node/keys/state.h"
 #include "lib/node/machine.h"
 
 #include <stdlib.h>
@@ -118,7 +118,7 @@ static void status(void *m, json_t *o)
 	json_object_set_new(o, "sessions", json_integer((json_int_t)kv_sessions(s->kv)));
 	json_object_set_new(o, "stamp", json_integer((json_int_t)kv_stamp(s->kv)));
 	json_object_set_new(o, "leases", json_integer((json_int_t)kv_leases(s->kv)));
-	if (kv_version(s->kv) >= 4)
+	if (s->kv->rules.has_timers)
 		json_object_set_new(o, "timers", json_integer((json_int_t)kv_timers(s->kv)));
 }
 

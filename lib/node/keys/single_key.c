@@ -55,7 +55,7 @@ static const char *parse_write(struct request *q, const struct request_source *s
 
 static const char *parse_read(struct request *q, const struct request_source *source)
 {
-	/* An entry of the log is answered as by release 0.1.0. */
+	/* A logged read ignores the field. */
 	q->with_index = wire_true(&source->field[FIELD_INDEX]) && !q->seq;
 	return request_parse_key(q, source);
 }
@@ -94,10 +94,9 @@ static bool is_lock(const struct record *r, struct buf *answer)
 	return true;
 }
 
-/* Before version 4, a `ttl` comes from a leader that ignored the field. */
 static void set_timer(struct kv *kv, uint64_t index, const struct request *q, struct record *r)
 {
-	if (q->ttl_ms && kv->version >= 4)
+	if (q->ttl_ms && kv->rules.obeys_ttl_field)
 		timers_set_pending(&kv->expiry.timers, (struct pending_timer){ r, q->ttl_ms, index });
 }
 

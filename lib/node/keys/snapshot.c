@@ -131,7 +131,7 @@ void kv_snapshot_begin(struct kv *kv)
 
 	assert(!snapshot->on);
 	kv->snapshots++;
-	kv->sessions.abbreviates = kv->version >= 5;
+	kv->sessions.abbreviates = kv->rules.drops_replies;
 	sessions_sort(&kv->sessions);
 	*snapshot = (struct snapshot){ .on = true, .index = kv->applied, .session = kv->sessions.oldest };
 	version_write(kv, &snapshot->early);

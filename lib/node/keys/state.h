@@ -13,6 +13,7 @@
 #include "lib/node/keys/memory.h"
 #include "lib/node/keys/records.h"
 #include "lib/node/keys/request.h"
+#include "lib/node/keys/rules.h"
 #include "lib/node/keys/session.h"
 #include "lib/node/keys/shrink.h"
 #include "lib/node/keys/snapshot.h"
@@ -32,10 +33,11 @@ struct kv {
 	struct sessions sessions;
 	struct leases leases;
 	struct expiry expiry;
-	struct deletions deletions;     /* from version 4 on */
+	struct deletions deletions;
 	struct snapshot snapshot;
 	uint64_t snapshots;             /* how many have begun: the number of the last */
 	uint32_t version;               /* kv_version */
+	struct kv_rules rules;          /* of that version */
 	struct changes *changes;
 	struct shrink shrink;
 	struct kv_limits limits;
@@ -51,8 +53,8 @@ struct record *state_update(struct kv *, uint64_t index, const struct key *, str
 /* With r NULL, this only records the deletion for `absent`. */
 void state_delete(struct kv *, uint64_t index, const struct key *, struct record *r);
 
-/* Sessions store the text of an error, so it must be that of older releases for as long as those can be members. */
-#define KV_LIMIT_TEXT(kv, text, limit) ((kv)->version >= 5 ? text ": " limit : (text))
+/* Sessions store the text of an error, so an old entry must get the text that it had. */
+#define KV_LIMIT_TEXT(kv, text, limit) ((kv)->rules.names_limits ? text ": " limit : (text))
 
 /* Parses a command, and hashes its key.  Returns NULL, or what is wrong with it.  The caller releases the request. */
 const char *state_parse_request(const struct kv *, struct request *, const char *body, size_t len);

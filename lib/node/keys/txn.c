@@ -239,7 +239,7 @@ static void merge_sessions(struct kv *kv, uint64_t index, const struct request *
 
 /* --- All of them --- */
 
-/* What was sent comes back at any length; but release 0.1.0 counts it, and has to give the same answers. */
+/* What was sent comes back at any length; but a txn of version 1 counts it. */
 static bool is_too_long(const struct txn *txn, const struct op *op, const struct entry *e)
 {
 	size_t more = op->json.len + (returns_value(op) ? e->head.len + e->tail.len : 0);
@@ -249,7 +249,7 @@ static bool is_too_long(const struct txn *txn, const struct op *op, const struct
 		return (txn->read > KV_TXN_BYTES_MAX && txn->ops > 1) ||
 		       txn->answer->len - txn->start + more > KV_VALUE_BYTES_MAX + ECHO_BYTES;
 	/* A reply has to fit into a line between nodes, which has room for a request and a little more. */
-	if (txn->kv->version >= 3 && txn->read > KV_TXN_BYTES_MAX / 8 &&
+	if (txn->kv->rules.limits_txn_reply && txn->read > KV_TXN_BYTES_MAX / 8 &&
 	    txn->answer->len - txn->start + more > KV_VALUE_BYTES_MAX)
 		return true;
 	return (txn->second ? txn->read : txn->answer->len - txn->start + more) > KV_TXN_BYTES_MAX;
@@ -329,8 +329,7 @@ static bool txn_run(struct txn *txn, const struct request *q)
 	if (!lease_guard(txn->kv, q, txn->answer))
 		return false;
 	txn->second = q->second;
-	/* An entry before the mark comes from a leader that ignored `brief`. */
-	txn->fourth = q->version >= 4 && (txn->kv->version >= 4 || !txn->is_logged);
+	txn->fourth = q->version >= 4 && (txn->kv->rules.extends_txn || !txn->is_logged);
 	txn->is_brief = txn->fourth && q->brief;
 	txn->ops = q->ops.count;
 	txn->session = q->seq ? q->session : nullptr;
@@ -397,7 +396,7 @@ void txn_answer(const struct kv *kv, const struct request *q, struct buf *answer
 	struct txn txn;
 
 	txn_init(&txn, kv, q->ops.count, answer, &local);
-	/* A logged txn ignores this field, as older nodes do. */
+	/* A logged txn ignores this field. */
 	if (q->is_single_pass)
 		outline = q->outline;
 	else

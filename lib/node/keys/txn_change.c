@@ -69,7 +69,7 @@ static const char *bind(struct txn *txn, struct entry *e, const struct op *op)
 /* Unlike other changes, this one leaves the key bound to its lease. */
 static const char *set_ttl(const struct txn *txn, struct entry *e, const struct op *op)
 {
-	if (txn->kv->version < 4)
+	if (!txn->kv->rules.has_timers)
 		return "'ttl' before the log has the mark of version 4";
 	if (!e->head.p)
 		return "'ttl' for a key that does not exist";

@@ -3,13 +3,13 @@
 
 static bool is_from_future(const struct txn *txn, const struct op *op)
 {
-	return op_rows[op->kind].operands == OPERANDS_KEY_INDEX && txn->kv->version >= 3 && (uint64_t)op->number > txn->known;
+	return op_rows[op->kind].operands == OPERANDS_KEY_INDEX && txn->kv->rules.refuses_future_index && (uint64_t)op->number > txn->known;
 }
 
-/* The last index at which a missing key may have been deleted.  Deletions are not recorded before version 4. */
+/* The last index at which a missing key may have been deleted. */
 static uint64_t last_deletion(const struct txn *txn, const struct entry *e)
 {
-	if (e->changed || txn->kv->version < 4)
+	if (e->changed || !txn->kv->rules.records_deletions)
 		return txn->kv->applied;
 	return deletions_last(&txn->kv->deletions, e->key.text);
 }

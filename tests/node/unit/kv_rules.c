@@ -1,11 +1,14 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/keys: a log of an earlier store version replays with the results that its clients got. */
+#include "lib/node/keys/state.h"
 #include "tests/node/unit/kv_lines.h"
 #include "tests/node/unit/kv_rig.h"
 
 #define LEASE_A "{\"type\":\"lease\",\"lease\":\"a\",\"ttl\":1000}"
 #define WRITE_K "{\"type\":\"write\",\"key\":\"k\",\"value\":1}"
 #define TXN(operations) "{\"type\":\"txn\",\"txn\":[" operations "]}"
+#define HEAD_WITH_OFFSET(version) "{\"version\":" #version ",\"offset\":1,\"jumped\":0,\"clock\":0,\"tick\":0,\"floor\":0}"
+#define RULE(name) offsetof(struct kv_rules, name)
 
 constexpr size_t COMMANDS_MAX = 4;
 constexpr int MIB = 1 << 20;
@@ -13,6 +16,7 @@ constexpr int MIB = 1 << 20;
 /* The outcome of a log is the reply to its last command, followed by a snapshot. */
 struct old_log {
 	unsigned version;
+	size_t rule;                            /* its offset in struct kv_rules; the version lacks it */
 	void (*prepare)(struct machine *);      /* applies the commands that are too long or too many for this table */
 	const char *command[COMMANDS_MAX];
 	const char *expected;                   /* a part of the outcome */
@@ -59,35 +63,46 @@ static void store_replies_of_two_clients(struct machine *m)
 }
 
 static const struct old_log old_logs[] = {
-	{ 1, nullptr, { "{\"type\":\"write\",\"key\":\"k\",\"value\":1,\"needs\":[\"missing\"]}" }, WRITE_OK },
-	{ 1, nullptr, { "{\"type\":\"write\",\"key\":\"k\",\"value\":1,\"needs\":[\"missing\"],\"session\":\"s\",\"seq\":1}" },
+	{ 1, RULE(checks_needs), nullptr,
+	  { "{\"type\":\"write\",\"key\":\"k\",\"value\":1,\"needs\":[\"missing\"]}" }, WRITE_OK },
+	{ 1, RULE(checks_needs), nullptr,
+	  { "{\"type\":\"write\",\"key\":\"k\",\"value\":1,\"needs\":[\"missing\"],\"session\":\"s\",\"seq\":1}" },
 	  WRITE_OK },
-	{ 1, nullptr, { WRITE_K }, WRITE_OK "\n{\"key\":\"k\"" },
+	{ 1, RULE(has_leases), nullptr, { WRITE_K }, WRITE_OK "\n{\"key\":\"k\"" },
 
-	{ 2, nullptr, { LEASE_A }, "\n{\"version\":2,\"last\":0}\n" },
-	{ 2, nullptr, { WRITE_K }, WRITE_OK "\n{\"version\":2," },
-	{ 2, nullptr, { LEASE_A, "{\"type\":\"release\",\"lease\":\"a\",\"lease_id\":99}" }, "release_ok" },
-	{ 2, nullptr, { LEASE_A, "{\"type\":\"expire\"}" }, "{\"lease\":\"a\",\"ttl\":1000,\"index\":2,\"last\":2}" },
-	{ 2, nullptr, { LEASE_A, "{\"type\":\"expire\",\"since\":0,\"elapsed\":500}" }, "{\"version\":2,\"last\":3}" },
-	{ 2, nullptr, { WRITE_K, TXN("[\"unchanged\",\"k\",99],[\"d\",\"k\"]") }, "txn_ok" },
-	{ 2, run_txn_with_long_reply, { "{\"type\":\"read\",\"key\":\"large\"}" }, NO_KEY },
+	{ 2, RULE(has_offset), nullptr, { WRITE_K }, WRITE_OK "\n{\"version\":2,\"last\"" },
+	{ 2, RULE(obeys_lease_id), nullptr, { LEASE_A, "{\"type\":\"release\",\"lease\":\"a\",\"lease_id\":99}" }, "release_ok" },
+	{ 2, RULE(counts_idle_time), nullptr,
+	  { LEASE_A, "{\"type\":\"expire\"}" }, "{\"lease\":\"a\",\"ttl\":1000,\"index\":2,\"last\":2}" },
+	{ 2, RULE(counts_idle_time), nullptr,
+	  { LEASE_A, "{\"type\":\"expire\",\"since\":0,\"elapsed\":500}" }, "{\"version\":2,\"last\":3}" },
+	{ 2, RULE(refuses_future_index), nullptr, { WRITE_K, TXN("[\"unchanged\",\"k\",99],[\"d\",\"k\"]") }, "txn_ok" },
+	{ 2, RULE(limits_txn_reply), run_txn_with_long_reply, { "{\"type\":\"read\",\"key\":\"large\"}" }, NO_KEY },
 
-	{ 3, nullptr, { "{\"type\":\"write\",\"key\":\"k\",\"value\":1,\"ttl\":1}" }, "{\"key\":\"k\",\"value\":1,\"index\":2}" },
-	{ 3, nullptr, { WRITE_K, TXN("[\"ttl\",\"k\",1]") }, "before the log has the mark of version 4" },
-	{ 3, nullptr, { "{\"type\":\"tick\",\"after\":0,\"elapsed\":1,\"upto\":1}" }, "the tick is invalid" },
-	{ 3, nullptr, { WRITE_K }, "{\"version\":3,\"offset\":0,\"jumped\":0}" },
-	{ 3, nullptr, { WRITE_K, "{\"type\":\"delete\",\"key\":\"k\"}" }, "{\"version\":2,\"last\":0}\n." },
-	{ 3, nullptr, { TXN("[\"absent\",\"k\",1],[\"w\",\"k\",1]") }, "may have been deleted at 2" },
-	{ 3, nullptr, { "{\"type\":\"txn\",\"txn\":[[\"w\",\"k\",1]],\"brief\":true}" }, "\"txn\":[[\"w\",\"k\",1]]" },
+	{ 3, RULE(obeys_ttl_field), nullptr,
+	  { "{\"type\":\"write\",\"key\":\"k\",\"value\":1,\"ttl\":1}" }, "{\"key\":\"k\",\"value\":1,\"index\":2}" },
+	{ 3, RULE(has_timers), nullptr, { WRITE_K, TXN("[\"ttl\",\"k\",1]") }, "before the log has the mark of version 4" },
+	{ 3, RULE(has_timers), nullptr, { "{\"type\":\"tick\",\"after\":0,\"elapsed\":1,\"upto\":1}" }, "the tick is invalid" },
+	{ 3, RULE(has_timers), nullptr, { WRITE_K }, "{\"version\":3,\"offset\":0,\"jumped\":0}" },
+	{ 3, RULE(records_deletions), nullptr,
+	  { WRITE_K, "{\"type\":\"delete\",\"key\":\"k\"}" }, "{\"version\":2,\"last\":0}\n." },
+	{ 3, RULE(records_deletions), nullptr, { TXN("[\"absent\",\"k\",1],[\"w\",\"k\",1]") }, "may have been deleted at 2" },
+	{ 3, RULE(extends_txn), nullptr,
+	  { "{\"type\":\"txn\",\"txn\":[[\"w\",\"k\",1]],\"brief\":true}" }, "\"txn\":[[\"w\",\"k\",1]]" },
 
-	{ 4, nullptr, { "{\"type\":\"drop_replies\",\"keep\":0}" }, "\"code\":10" },
-	{ 4, write_large_key, { "{\"type\":\"read\",\"key\":\"large\",\"session\":\"s\",\"seq\":1}" }, "\"answers\":[{\"type\":\"error\"" },
-	{ 4, nullptr, { "{\"type\":\"delete\",\"key\":\"k\",\"session\":\"s\",\"seq\":1,\"stamp\":1}" }, "\"stamp\":1,\"answers\"" },
-	{ 4, write_large_key, { TXN("[\"r\",\"large\",null],[\"r\",\"large\",null]") }, "the answer would be too long\"" },
+	{ 4, RULE(drops_replies), nullptr, { "{\"type\":\"drop_replies\",\"keep\":0}" }, "\"code\":10" },
+	{ 4, RULE(drops_replies), write_large_key,
+	  { "{\"type\":\"read\",\"key\":\"large\",\"session\":\"s\",\"seq\":1}" }, "\"answers\":[{\"type\":\"error\"" },
+	{ 4, RULE(drops_replies), nullptr,
+	  { "{\"type\":\"delete\",\"key\":\"k\",\"session\":\"s\",\"seq\":1,\"stamp\":1}" }, "\"stamp\":1,\"answers\"" },
+	{ 4, RULE(names_limits), write_large_key,
+	  { TXN("[\"r\",\"large\",null],[\"r\",\"large\",null]") }, "the answer would be too long\"" },
 
-	{ 5, use_up_leases, { "{\"type\":\"lease\",\"lease\":\"@b/1\",\"ttl\":1000}" }, "too many leases: the limit is 65536" },
-	{ 5, store_replies_of_two_clients, { "{\"type\":\"drop_replies\",\"keep\":10000,\"largest\":true}",
-					     "{\"type\":\"read\",\"key\":\"small\",\"session\":\"@b/s\",\"seq\":1}" }, "\"code\":13" },
+	{ 5, RULE(has_shares), use_up_leases,
+	  { "{\"type\":\"lease\",\"lease\":\"@b/1\",\"ttl\":1000}" }, "too many leases: the limit is 65536" },
+	{ 5, RULE(has_shares), store_replies_of_two_clients,
+	  { "{\"type\":\"drop_replies\",\"keep\":10000,\"largest\":true}",
+	    "{\"type\":\"read\",\"key\":\"small\",\"session\":\"@b/s\",\"seq\":1}" }, "\"code\":13" },
 };
 
 static void start(struct machine *m, unsigned version)
@@ -133,6 +148,26 @@ static void each_old_log_has_the_outcome_of_its_version(void **)
 	}
 }
 
+/* Each case is also a mutant: a store that has lost the version test of its rule. */
+static void each_rule_changes_the_outcome_of_an_old_log(void **)
+{
+	/* That rule only validates a snapshot, so the next test has it. */
+	bool is_tested[sizeof(struct kv_rules)] = { [RULE(has_batches)] = true };
+
+	for (const struct old_log *log = old_logs; log < old_logs + COUNT(old_logs); log++) {
+		struct kv_rules rules = rules_of_version(log->version);
+		struct machine m;
+
+		((bool *)&rules)[log->rule] = true;
+		start(&m, log->version);
+		rules_adopt(m.kv, rules);
+		if (replays_as_expected(&m, log))
+			fail_msg("the outcome of %s in version %u does not depend on its rule", log->command[0], log->version);
+		is_tested[log->rule] = true;
+	}
+	assert_null(memchr(is_tested, false, sizeof(is_tested)));
+}
+
 /* Returns true if the line loads after the first lines of an empty store's snapshot. */
 static bool loads_in_version(unsigned version, const char *line)
 {
@@ -168,12 +203,16 @@ static void a_snapshot_has_no_line_of_a_later_version(void **)
 		assert_false(loads_in_version(lines[i].since - 1, lines[i].line));
 	}
 	assert_false(loads_in_version(2, "{\"forgotten\":0,\"stamp\":0}"));
+	/* Only a batch raises the offset above the index of the last restore. */
+	assert_true(loads_in_version(1, HEAD_WITH_OFFSET(5)));
+	assert_false(loads_in_version(1, HEAD_WITH_OFFSET(4)));
 }
 
 int main()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_old_log_has_the_outcome_of_its_version),
+		cmocka_unit_test(each_rule_changes_the_outcome_of_an_old_log),
 		cmocka_unit_test(a_snapshot_has_no_line_of_a_later_version),
 	};
 
