@@ -97,7 +97,7 @@ static void refuse_type(struct proxy *p, const struct request *r)
 
 	if (!wire_string(&r->part[REQUEST_TYPE].value, type, WIRE_NAME_BYTES_MAX))
 		strcpy(type, "this");
-	buf_printf(&why, "'%s' has no key, so it cannot be routed; " WIRE_UNROUTABLE ":", type);
+	buf_printf(&why, "'%s' has no key, so it cannot be routed; select a node with --to:", type);
 	for (uint32_t i = 0; i < nodes->n && i < NAMED_MAX; i++)
 		buf_printf(&why, "%s%.*s", i ? ", " : " ", (int)nodes->at[i].name_len, nodes->at[i].name);
 	buf_puts(&why, nodes->n > NAMED_MAX ? ", ..." : "");

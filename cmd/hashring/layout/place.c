@@ -59,7 +59,7 @@ static enum wire_code refuse_owners(struct place *p, struct wire_text first, str
 	const struct ring_node *node = p->fleet->state.nodes.at;
 
 	buf_clear(&p->why, KEEP_BYTES);
-	buf_puts(&p->why, WIRE_SEVERAL_OWNERS ": ");
+	buf_puts(&p->why, "the keys have several owners: ");
 	buf_excerpt(&p->why, first.p, first.len, EXCERPT_BYTES);
 	buf_printf(&p->why, " belongs to %.*s, ", (int)node[p->owner].name_len, node[p->owner].name);
 	buf_excerpt(&p->why, other.p, other.len, EXCERPT_BYTES);

@@ -18,20 +18,10 @@ enum wire_reason {
 	REASONS,
 };
 
-/* Parts of the texts.  Sessions store WIRE_KEY_IS_LOCK without a reason, which a node adds when it replies. */
+/* Parts of texts that several modules print.  Sessions store WIRE_KEY_IS_LOCK without a reason, which a node adds to its reply. */
 #define WIRE_DISK_FULL "disk full: "
 #define WIRE_MEMORY_FULL "out of memory: "
-#define WIRE_STARTING "starting: "
-#define WIRE_LOADING "loading: "
-#define WIRE_NO_FOUNDING "does not start a new cluster"
-#define WIRE_OUTDATED "' is not supported by node '"
-#define WIRE_MAYBE_OUTDATED "' requires every node to be upgraded"
-#define WIRE_LONG_TTL "ttl of more than ten years"
 #define WIRE_BUSY " are pending on this node"
-#define WIRE_MISSING_NEEDS "the request needs "
-#define WIRE_SEVERAL_OWNERS "the keys have several owners"
-#define WIRE_UNROUTABLE "select a node with --to"
-#define WIRE_UNKNOWN_TYPE "no such request"
 #define WIRE_KEY_IS_LOCK "the key is a lock"
 
 struct wire_line;

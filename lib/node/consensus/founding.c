@@ -113,7 +113,7 @@ static void explain_outsider(const struct consensus *c, struct buf *text)
 
 static void explain_data(const struct consensus *c, struct buf *text)
 {
-	buf_printf(text, "node '%s' is empty, and " WIRE_NO_FOUNDING " while '%s' holds data", c->env->id, data_holder(c));
+	buf_printf(text, "node '%s' is empty, and does not start a new cluster while '%s' holds data", c->env->id, data_holder(c));
 	if (count_members(c) == 1)
 		buf_puts(text, ": if it has lost its directory, restart it with an empty one and --join");
 }
@@ -128,7 +128,7 @@ static enum wire_reason explain_wait(const struct consensus *c, struct buf *text
 		silent++;
 	can_found = silent ? !c->env->options->wait_for_all && 2 * silent < count_members(c) : count_members(c) > 0;
 	if (can_found && awaits_sibling(c)) {
-		buf_printf(text, WIRE_STARTING "a new cluster waits up to %d s for '%s', which may hold data",
+		buf_printf(text, "starting: a new cluster waits up to %d s for '%s', which may hold data",
 			   WIRE_STARTING_S, c->founding.starting.member[0].name);
 		return REASON_STARTING;
 	}

@@ -184,7 +184,7 @@ static bool is_unprobed(struct wire_text body)
 
 static void refuse_unknown_type(struct requests *r, const struct origin *from, struct wire_text type)
 {
-	struct wire_failure failure = { WIRE_NOT_SUPPORTED, REASON_UNKNOWN_TYPE, WIRE_UNKNOWN_TYPE };
+	struct wire_failure failure = { WIRE_NOT_SUPPORTED, REASON_UNKNOWN_TYPE, "no such request" };
 
 	if (wire_text_is(type, "propose") || wire_text_is(type, "change"))
 		failure.text = "registers need paxos-node, and this is raft-node";
