@@ -97,7 +97,7 @@ simtime_MODULES    = format/inodes.c format/unsynced
 spacetime_MODULES  = core/fault format/bands.c format/names.c format/plan format/trace
 
 # The libraries that each tool links.
-hashring_LIBRARIES   = jansson sodium yaml
+hashring_LIBRARIES   = jansson sodium xxhash yaml
 kv_LIBRARIES         = jansson sodium
 kv-redis_LIBRARIES   = sodium lua
 kvload_LIBRARIES     = jansson sodium
@@ -111,13 +111,14 @@ spacetime_LIBRARIES  = jansson sodium
 # ---- Dependencies ----
 
 # All libraries, and their Debian packages.
-LIBRARIES       = sodium jansson uv lz4 yaml lua $(SSL)
+LIBRARIES       = sodium jansson uv lz4 xxhash yaml lua $(SSL)
 jansson_PACKAGE = libjansson-dev
 lua_PACKAGE     = liblua5.1-0-dev
 lz4_PACKAGE     = liblz4-dev
 sodium_PACKAGE  = libsodium-dev
 ssl_PACKAGE     = libssl-dev
 uv_PACKAGE      = libuv1-dev
+xxhash_PACKAGE  = libxxhash-dev
 yaml_PACKAGE    = libyaml-dev
 
 # A compiler that works may not be from Debian.
@@ -133,7 +134,8 @@ UV_LIBS     = -luv
 CRYPTO_LIBS = -lcrypto
 
 # flags_of LIBRARIES: the linker's options. A program depends only on the libraries that it calls.
-flags_of = -Wl,--as-needed $(patsubst %,-l%,$(filter-out lua uv,$(1))) \
+# libxxhash is compiled in from its header.
+flags_of = -Wl,--as-needed $(patsubst %,-l%,$(filter-out lua uv xxhash,$(1))) \
 	$(if $(filter uv,$(1)),$(UV_LIBS)) \
 	$(if $(filter lua,$(1)),$(LUA_LIBS)) \
 	$(if $(filter ssl,$(1)),$(CRYPTO_LIBS)) -lm

@@ -8,6 +8,10 @@ DEB_DATE     = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct 2>/dev/
 DEB_CC       = $(if $(wildcard /usr/bin/gcc-16),gcc-16,$(CLANG))
 DEB_PACKAGES = build-essential debhelper $(DEB_CC)
 
+# The packages contain code from libxxhash's header, so they must reproduce its licence.
+XXHASH_NOTICE = printf '\nhashring and libfaultline.a contain code from xxHash:\n\n' && \
+	sed -n 's/^ \* \?//; /^Copyright/,$$p; /SUCH DAMAGE/q' /usr/include/xxhash.h
+
 # dpkg-buildpackage needs debian/ at the top, so it runs in a copy of the sources.
 deb:  ## build Debian packages into build/deb
 	@tests/tools/packages $(PACKAGES) $(DEB_PACKAGES)
@@ -15,7 +19,7 @@ deb:  ## build Debian packages into build/deb
 	mkdir -p $(DEB)
 	cp -r Makefile cmd lib man $(DEB)
 	mv $(DEB)/lib/share/debian $(DEB)/debian
-	cp LICENSE $(DEB)/debian/copyright
+	{ cat LICENSE && $(XXHASH_NOTICE); } >$(DEB)/debian/copyright
 	sed "s/@VERSION@/$(VERSION)/; s/@DATE@/$$(date -u -R -d @$(DEB_DATE))/" $(DEB)/debian/changelog.in >$(DEB)/debian/changelog
 	cd $(DEB) && env -u MAKEFLAGS -u BUILD -u SAN -u DESTDIR CC=/usr/bin/$(DEB_CC) DEB_BUILD_OPTIONS=noautodbgsym \
 		dpkg-buildpackage -b -uc

@@ -71,7 +71,7 @@ headers_of() (
 	for tool in $(variable TOOLS); do
 		mapfile -t sources < <(sources_of "$tool")
 		assert_equal "$tool: $(headers_of "${sources[@]}" | sed 's/^lualib/lua/; s|^openssl/||' |
-			grep -oP '^(jansson|lua|lz4|sodium|ssl|uv|yaml)(?=\.h)' | sort | xargs)" \
+			grep -oP '^(jansson|lua|lz4|sodium|ssl|uv|xxhash|yaml)(?=\.h)' | sort | xargs)" \
 			"$tool: $(variable "${tool}_LIBRARIES" | xargs -n 1 | sort | xargs)"
 	done
 }
@@ -90,7 +90,7 @@ headers_of() (
 
 @test "make TOOL checks only the packages of the named tools" {
 	run -0 build --dry-run hashring
-	assert_line --regexp '^tests/tools/packages +libc6-dev libjansson-dev libsodium-dev libyaml-dev *$'
+	assert_line --regexp '^tests/tools/packages +libc6-dev libjansson-dev libsodium-dev libxxhash-dev libyaml-dev *$'
 	run -0 build --dry-run lincheck kv-redis
 	assert_line --regexp '^tests/tools/packages +libc6-dev liblua5.1-0-dev libsodium-dev *$'
 }

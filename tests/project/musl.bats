@@ -12,7 +12,7 @@ setup() {
 	(($(gcc -dumpversion | cut -d . -f 1) >= 16)) || skip 'musl-gcc needs GCC 16'
 	export REALGCC=gcc
 	mkdir include
-	ln -s /usr/include/{jansson*.h,lua5.1,lz4.h,sodium{,.h},uv{,.h},yaml.h,linux,asm-generic} include
+	ln -s /usr/include/{jansson*.h,lua5.1,lz4.h,sodium{,.h},uv{,.h},xxhash.h,yaml.h,linux,asm-generic} include
 	ln -s "/usr/include/$(gcc -print-multiarch)"/{asm,lua5.1-deb-multiarch.h} include
 }
 

@@ -28,7 +28,7 @@ setup_file() {
 @test "make hashring installs only hashring's packages, and builds only hashring" {
 	run as_user 'make hashring'
 	[ "$status" = 0 ]
-	[ "${lines[0]}" = 'packages: installing clang-22 libc6-dev libjansson-dev libsodium-dev libyaml-dev' ]
+	[ "${lines[0]}" = 'packages: installing clang-22 libc6-dev libjansson-dev libsodium-dev libxxhash-dev libyaml-dev' ]
 	has_no_warning <<<"$output"
 	for package in libuv1-dev liblz4-dev liblua5.1-0-dev; do
 		run ! is_installed $package
