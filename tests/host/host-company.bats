@@ -104,6 +104,7 @@ is_connected() { [ "$(kv -s "unix:$1/run/control" net nodes | grep -c down)" = 0
 	serves "$clients_port" 1 common
 }
 
+# bats test_tags=long
 @test "a revocation list closes the connections of the certificates that it names, also once it has expired" {
 	make_company n1
 	echo "redis-port $redis_port" >>n1/host
@@ -218,6 +219,7 @@ renew_with() {
 	renew_with 3 clients-ca team
 }
 
+# bats test_tags=long
 @test "an authority below a revoked intermediate stays revoked as an anchor, until a reload" {
 	make_company n1
 	issue team root /CN=team "$is_authority"

@@ -38,6 +38,7 @@ assert_unchanged() {
 	assert_equal "$(on_host n2 get k)" saved
 }
 
+# bats test_tags=long
 @test "a later start keeps the writes since the restore, and the former data can be put back" {
 	start_with_backup n1
 	stop_host n1

@@ -59,6 +59,7 @@ load ../node/timing.bash
 	assert [ ! -e empty ]
 }
 
+# bats test_tags=long
 @test "no change is lost or repeated while each node crashes in turn" {
 	with_cluster -n 3 -- "$NODE" --data '{id}' <<-'END'
 		kv watch --debounce 50ms --exec 'cat >>seen; sleep 0.3' &

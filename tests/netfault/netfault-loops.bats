@@ -25,6 +25,7 @@ ring() {
 	assert_regex "$stderr" "^$warning'token' from n[12] to n[12], 'token' from n[12] to n[12]; unless[^:]*$"
 }
 
+# bats test_tags=long
 @test "a short chain, and a burst with its replies, get no warning" {
 	run -0 --separate-stderr ring '--lockstep --until 1s' 1 10000
 	assert_equal "$stderr" ''

@@ -46,6 +46,7 @@ repeats() {
 	loses_only_if_unsafe "./it's mine/recipe"
 }
 
+# bats test_tags=long
 @test "a recipe is strict, unless the options change more than the search" {
 	run -0 faultline hosts-redis safe --seed 1 --keep strict
 	head -n 1 strict/trace | grep -e --strict

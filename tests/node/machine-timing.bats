@@ -75,6 +75,7 @@ with_machines() {
 	assert_equal "$(grep -c restore seen)" 1
 }
 
+# bats test_tags=long
 @test "a command that never ends does not stop a cluster, even if all nodes restart while they wait for it" {
 	with_machines <<-'END'
 		back netfault -n 3 -- raft-node $limited --machine "tee -a seen.{id} | $bad"

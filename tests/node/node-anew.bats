@@ -204,6 +204,7 @@ begin_new() {
 	done
 }
 
+# bats test_tags=long
 @test "under all faults there are, in virtual time: what is written to one of the two clusters is on no disk of the other" {
 	begin_old
 	at_cluster c backup file

@@ -159,6 +159,7 @@ on_hosts() {
 	cmp {first,second}/n1/data/n1/00000001.log
 }
 
+# bats test_tags=long
 @test "--hosts: the setting 'option --no-batch' of faultline-host prevents batches" {
 	on_hosts kept 'option --no-batch'
 	assert [ "$(grep -c '"type":"write"' kept/n1/data/n1/00000001.log)" -gt 500 ]

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv's admin commands find the current members, whichever node replies first, and wait for a restarted node's log.
-# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: raft-node paxos-node netfault kv simtime tests/fixtures/kill/fault.c
 # shellcheck disable=SC2154 # find_fault sets fault
 
@@ -42,6 +42,7 @@ add_joiner() {
 	finds_members 'n1 n2 n3 n4' n1,n2,n4
 }
 
+# bats test_tags=long
 @test "kv ignores a removed node that lists only nodes that have left" {
 	script <<-'.'
 		start -n 6 --members n1,n2 -- $NODE --data {id}

@@ -129,6 +129,7 @@ assert_serves_deletes_and_restarts() {
 	[ "$(stat -c %s n1/disk-reserve)" -lt 4000000 ]
 }
 
+# bats test_tags=long
 @test "a full btrfs volume serves deletes until the reserve is spent, and the node still restarts" {
 	mkdir volume
 	truncate -s 300M image

@@ -78,6 +78,7 @@ teardown() {
 	done
 }
 
+# bats test_tags=long
 @test "a write succeeds after every small key was deleted in a session of its own" {
 	{
 		fill_keys 15000 1
@@ -100,6 +101,7 @@ teardown() {
 	assert_recovered delete
 }
 
+# bats test_tags=long
 @test "a quorum with smaller volumes than its leader's recovers after every key was taken" {
 	{
 		send 0 net '"type":"crash","node":"n3"'
@@ -143,6 +145,7 @@ write_kept() {
 	send 10 n1 "\"type\":\"write\",\"key\":\"kept\",\"value\":\"$(<value)\""
 }
 
+# bats test_tags=long
 @test "a follower returns at the cost of the replies of idle sessions, and a live session keeps its replies" {
 	{
 		write_kept
@@ -164,6 +167,7 @@ write_kept() {
 	assert_equal "$(jq 'select(.dest == "follower").body.applied' replies)" "$(jq -e 'select(.dest == "leader").body.applied' replies)"
 }
 
+# bats test_tags=long
 @test "a full follower costs no live session, also during a transfer and a short outage of the other follower" {
 	{
 		write_kept

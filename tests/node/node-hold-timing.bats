@@ -103,6 +103,7 @@ timed() {
 	assert_regex "$(xargs <laps)" '^2[0-6] 2[1-7]$'
 }
 
+# bats test_tags=long
 @test "--min-hold: new holds delay the expiry of neither a dead holder's lease nor another hold" {
 	timed <<-'END'
 		mark
@@ -128,6 +129,7 @@ timed() {
 	assert_regex "$(cat n1/*.log | grep -cF '{"type":"expire"}')" '^[23]$'
 }
 
+# bats test_tags=long
 @test "takeovers for a stream of holds neither postpone an expiry for seconds nor end a renewed lease early" {
 	timed -n 3 --delay 40ms -- "$NODE" --volatile <<-'END'
 		for i in $(seq 30); do kv lease $i.hold --ttl 1m & sleep 0.2; done &

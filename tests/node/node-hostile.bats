@@ -161,6 +161,7 @@ outcome() {
 	END
 }
 
+# bats test_tags=long
 @test "watches without a leader take no more memory than other requests" {
 	! sanitized || skip "asan's own memory"
 	start_node "${three[@]}" --id n1 --volatile --election-timeout 3s-6s

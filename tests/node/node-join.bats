@@ -54,6 +54,7 @@ start_with_mute() {
 	jq -e '.counters.errors == 2' <<<"$answer"
 }
 
+# bats test_tags=long
 @test "another leader looks after a learner that it finds, and takes it out when it falls silent" {
 	start_with_mute
 	tell "$leader" '{"type":"join","msg_id":1,"node":"n8"}' c1

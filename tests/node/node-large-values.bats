@@ -40,6 +40,7 @@ has_begun_snapshot() { compgen -G 'd/*.snapshot*'; }
 
 log_is_below_mib() { (($(kv status | jq -e .log_bytes) < $1 << 20)); }
 
+# bats test_tags=long
 @test "a growing store takes no snapshot until it is requested, and restarts from its log" {
 	start_store
 	add_mib 40

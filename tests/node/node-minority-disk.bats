@@ -205,6 +205,7 @@ assert_no_node_exits() {
 	grep -q '"change_ok".*"in_reply_to":18000' replies
 }
 
+# bats test_tags=long
 @test "an acceptor with a small volume survives reads of a large register at the other nodes" {
 	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
 	volumes 512m 512m 4m
@@ -244,6 +245,7 @@ assert_no_node_exits() {
 	assert_n3_has_returned
 }
 
+# bats test_tags=long
 @test "concurrent reads of registers never fill a volume for good" {
 	[ "$NODE" = paxos-node ] || skip "only paxos-node has registers"
 	volumes 16m 16m 16m

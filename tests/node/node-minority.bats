@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A minority of the nodes is dead or slow, and the others must keep serving.  NODE names the tool that the nodes are.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE netfault
 
 load links.bash
@@ -13,6 +13,7 @@ large_replies() {
 	done
 }
 
+# bats test_tags=long
 @test "more than 256 MiB of replies for a dead follower displace nothing that is meant for the live one" {
 	echo '{"at":"5001500us","type":"crash","node":"n2"}' >plan
 	{

@@ -74,6 +74,7 @@ bursts() {
 	assert_few_elections 100 irregular
 }
 
+# bats test_tags=long
 @test "bursts of crashes with long pauses cause at most 8 elections" {
 	assert_few_elections 100 bursts
 }

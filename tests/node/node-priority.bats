@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # --priority: which node leads, and when the leadership moves.  Most tests are scripts in virtual time.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE kv netfault simtime tests/fixtures/kill/fault.c
 # shellcheck disable=SC2153,SC2154     # node.bash sets NODE and fault
 
@@ -43,6 +43,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "two candidates that start together cost one transfer" {
 	with_priorities '' --priority=1 --priority=2 '' '' <<-'END'
 		kv transfer n1
@@ -72,6 +73,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "a manual transfer during the transfer to a higher priority has the last word" {
 	cat >filter <<-'END'
 		while read -r line; do
@@ -92,6 +94,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "a transfer to the present leader starts a hold too" {
 	with_priorities '' '' --priority=5 <<-'END'
 		kv net crash n3
@@ -103,6 +106,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "the handover before a stop holds for a minute" {
 	with_priorities '' '' --priority=5 <<-'END'
 		leads_within 5 n3
@@ -115,6 +119,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "the backoff triples with each failure" {
 	with_priorities '' '' --priority=5 <<-'END'
 		leads_within 5 n3
@@ -133,6 +138,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "a candidate that reaches only the leader waits until the link is healed" {
 	with_priorities --priority=1 '' --priority=5 <<-'END'
 		kv net crash n3
@@ -146,6 +152,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "a candidate whose links lose a fifth of the messages does not lead, but some loss everywhere is no obstacle" {
 	with_priorities --priority=1 '' --priority=5 <<-'END'
 		kv net crash n3
@@ -159,6 +166,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "a distant candidate does not lead an idle cluster, but a distant third node is no obstacle" {
 	with_priorities --priority=1 '' --priority=5 <<-'END'
 		kv net crash n3
@@ -188,6 +196,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "a candidate that lags does not lead" {
 	with_priorities --priority=1 '' --priority=5 <<-'END'
 		kv net crash n3
@@ -212,6 +221,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "a candidate notices in an idle cluster that its disk hangs, and that it has recovered" {
 	find_fault
 	echo "env LD_PRELOAD=$fault FAULTLINE_FAULT=hang:hung $NODE" >n3.run

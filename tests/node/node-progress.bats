@@ -220,6 +220,7 @@ field() {
 	for id in n1 n2 n3; do replied "at-$id" propose_ok 7000 30000; done
 }
 
+# bats test_tags=long
 @test "a join that cannot finish times out, although the learner keeps receiving large entries" {
 	# Raft promotes every learner.
 	NODE=paxos-node

@@ -88,6 +88,7 @@ assert_others_continue() {
 	assert_no_exit
 }
 
+# bats test_tags=long
 @test "two clients that fill the memory leave room for another client's writes and locks" {
 	simulated <<-'.'
 		start_with 32M 32M 32M
@@ -100,6 +101,7 @@ assert_others_continue() {
 	assert_others_continue 'disk full' 20000
 }
 
+# bats test_tags=long
 @test "a client that fills the memory of both followers leaves room for another client" {
 	simulated <<-'.'
 		start_with 256M 32M 32M
@@ -110,6 +112,7 @@ assert_others_continue() {
 	.
 }
 
+# bats test_tags=long
 @test "a client whose keys come and go continues, and makes no room for the client that has filled the store" {
 	start_with 32M
 	fill_as shop
@@ -122,6 +125,7 @@ assert_others_continue() {
 	assert [ "$(keys_of shop)" -le $((before + 20)) ]
 }
 
+# bats test_tags=long
 @test "a client that has filled the store cannot use up the rest with timers" {
 	start_with 32M
 	fill_as shop
@@ -130,6 +134,7 @@ assert_others_continue() {
 	assert_equal "$(writes mail 1 100 | grep -c write_ok)" 100
 }
 
+# bats test_tags=long
 @test "the retries of a client that has filled the store cost no other client its stored replies" {
 	start_with 32M
 	fill_as shop
@@ -142,6 +147,7 @@ assert_others_continue() {
 	run ! grep 'dropping stored replies' log
 }
 
+# bats test_tags=long
 @test "the log of a steady writer does not use up the disk space that two other clients have left" {
 	start_on 192m -- --request-timeout 60s --snapshot-every 1G
 	BYTES=100000 BURST=20 fill_as shop
@@ -168,6 +174,7 @@ assert_others_continue() {
 	assert_equal "$(writes shop 1000001 1000300 | grep -c write_ok)" 300
 }
 
+# bats test_tags=long
 @test "the only client with a right to write fills the whole budget" {
 	simulated <<-'.'
 		allow shop
@@ -187,6 +194,7 @@ create_registers() {
 	done | tee replies | grep -c propose_ok
 }
 
+# bats test_tags=long
 @test "a client that creates 65,536 registers leaves some for the others" {
 	NODE=paxos-node
 	start_with 1G

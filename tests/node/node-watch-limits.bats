@@ -51,6 +51,7 @@ send() {
 	done
 }
 
+# bats test_tags=long
 @test "a lone client holds and renews 100,000 watches, and beyond that only its own oldest ones end" {
 	start_store --request-timeout "${patience}s" --memory 1G
 	connect shop

@@ -56,6 +56,7 @@ limit() {
 	((percent < 135))
 }
 
+# bats test_tags=long
 @test "sync: two of five nodes receive the registers less than twice" {
 	restart_empty 5 2 100 10000
 	((percent < 200))

@@ -52,6 +52,7 @@ write_reads() {
 	grep -q change_ok stored
 }
 
+# bats test_tags=long
 @test "the registers for a joiner and for a backup do not flood a slow link" {
 	with_cluster -n 3 -n n4='paxos-node --join --volatile' --members n1,n2,n3 --rate 20mbit,64M \
 		-- paxos-node --volatile <<-'END'

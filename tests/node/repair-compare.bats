@@ -64,6 +64,7 @@ with_wrong_replica() {
 	assert_output $'[0,null]\n1'
 }
 
+# bats test_tags=long
 @test "the report ends when the wrong replica has an empty directory" {
 	with_wrong_replica <<-'.'
 		kv scrub >/dev/null

@@ -40,12 +40,14 @@ rejoins() {
 	rejoins
 }
 
+# bats test_tags=long
 @test "a damaged node whose log has used up the reserve deletes old files to rejoin" {
 	stop_and_damage
 	: >"$data/disk-reserve"
 	rejoins
 }
 
+# bats test_tags=long
 @test "a running node without room for a snapshot reports its pending repair, and rejoins after a restart" {
 	kv net pause n3
 	flip "$data/00000001.log" precious

@@ -32,6 +32,7 @@ repairs() {
 	assert_equal "$(grep -c 'has repaired its files from memory' during)" 3
 }
 
+# bats test_tags=long
 @test "a flipped bit in a closed segment of every node is repaired" {
 	repairs 'flip $(grep -l \"k35\" $dir/*.log) k35'
 }
@@ -40,6 +41,7 @@ repairs() {
 	repairs 'flip $(grep -l \"k90\" $dir/*.log) k90'
 }
 
+# bats test_tags=long
 @test "a flipped bit in a segment that the snapshot covers is repaired" {
 	repairs 'flip $dir/00000001.log \"log\"'
 }
@@ -75,14 +77,17 @@ repairs_snapshots() {
 }
 
 # Not even root can open a symbolic link to itself.
+# bats test_tags=long
 @test "a manifest that cannot be opened is replaced" {
 	repairs 'rm $dir/manifest; ln -s manifest $dir/manifest'
 }
 
+# bats test_tags=long
 @test "a removed record is repaired" {
 	repairs 'perl -i -ne "print unless /\"k35\"/" $dir/*.log'
 }
 
+# bats test_tags=long
 @test "truncated segments are repaired" {
 	repairs 'truncate -s 1000 $dir/*.log'
 }
@@ -91,6 +96,7 @@ repairs_snapshots() {
 	repairs 'rm $dir/*.log $dir/*.snapshot $dir/manifest'
 }
 
+# bats test_tags=long
 @test "zeros directly after the last record are repaired" {
 	repairs 'last=$(grep -l \"log\" $dir/*.log | tail -n 1)
 		head -c 100 /dev/zero | dd of=$last bs=1 seek=$(grep . $last | wc -c) conv=notrunc status=none'

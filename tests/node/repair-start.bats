@@ -144,6 +144,7 @@ rejoins() {
 	assert [ ! -e n2/damaged.2 ]
 }
 
+# bats test_tags=long
 @test "a node that keeps --restore rejoins, and does not restore again" {
 	script <<-'.'
 		start -n 1 -- $NODE --data old
@@ -196,6 +197,7 @@ rejoins() {
 	assert_output --regexp "cannot read 'n2/00000002.log'.*$NODE --salvage"
 }
 
+# bats test_tags=long
 @test "kv wait caught-up returns only after a rejoin is complete, so that kv health passes" {
 	stopped_cluster
 	script <<-'.'

@@ -25,6 +25,7 @@ replace_node() {
 	chmod +x "$1/bin/raft-node"
 }
 
+# bats test_tags=long
 @test "compare: equal builds pass, and a changed or missing node fails" {
 	local compare=(tests/node/search/compare "$old" "$new" --seeds 2-2 --traces 1 --only raft-node)
 	run "${compare[@]}" --only seeds

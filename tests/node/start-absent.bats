@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A voter that was down during membership changes starts with the current members, and a wrong list is still refused.
-# bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tool:kv,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:netfault,tool:kv,tier:rest,each-protocol,unsanitized,second-long
 # inputs: raft-node paxos-node netfault kv simtime
 
 load ../lib/setup
@@ -46,6 +46,7 @@ returns() {
 	returns 'n3 n4 n5' n5 --id '{id}'
 }
 
+# bats test_tags=long
 @test "a voter returns by a snapshot after the others were replaced twice" {
 	OPTIONS='--snapshot-every 1' miss_changes 'n1 n2 n3' '+n4 +n5 -n1 -n2 +n6 +n7 -n4 -n5'
 	returns 'n3 n6 n7' n6

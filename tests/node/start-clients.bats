@@ -48,6 +48,7 @@ give_up_early() {
 	done
 }
 
+# bats test_tags=long
 @test "kv join waits for a late server, for restarts, and for a slow majority beside a failed node" {
 	for options in "sleep 9; start --members n1 -n 2 -- $NODE --data {id}" \
 		"start --members n1 -n 2 --restart -- sh -c '[ -e ready ] || exit 4; exec $NODE --data {id}'; sleep 9; touch ready" \

@@ -92,6 +92,7 @@ grow() {
 	assert_regex "$(cat log)" "node 'n2' is not a member .*kv join n2"
 }
 
+# bats test_tags=long
 @test "extra nodes log that they are not members, and nothing else" {
 	script <<-'.'
 		seed 3
@@ -107,6 +108,7 @@ grow() {
 	.
 }
 
+# bats test_tags=long
 @test "the command that adds an extra node works for a name that starts with a dash" {
 	script <<-'.'
 		seed 3
@@ -129,6 +131,7 @@ grow() {
 	refute_founded
 }
 
+# bats test_tags=long
 @test "empty nodes wait for a slow wrapper script that hides its directory" {
 	mkdir links && ln -s "$(command -v "$NODE")" links/store
 	printf '#!/bin/sh\nsleep 3; exec links/store --data n"1"\n' >inner

@@ -203,6 +203,7 @@ with_packages() {
 	assert_ran old
 }
 
+# bats test_tags=long
 @test "a new suite passes under stress once with each protocol, also in separate runs" {
 	passing_unit old tests/fixtures/data
 	touch tests/fixtures/data

@@ -23,6 +23,7 @@ await_pause='sleep 1000 &
 	assert_line "loops: $(nproc)"
 }
 
+# bats test_tags=long
 @test "an edited suite runs under stress" {
 	passing_unit old
 	check

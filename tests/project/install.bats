@@ -18,6 +18,7 @@ from_build() {
 	make -s -C "$top" BUILD="$build" FLAGS="$(sed 's/\$/$$/g' "$top/$build/flags")" "$@"
 }
 
+# bats test_tags=long
 @test "a PREFIX with spaces and a quote: the tools run there, and uninstall leaves nothing" {
 	prefix="$PWD/it's my home/.local"
 	from_build install PREFIX="$prefix"

@@ -21,6 +21,7 @@ on_host() {
 	read -r reads late_us switches < <(sed -n 's/^c1: //p' <<<"$output")
 }
 
+# bats test_tags=long
 @test "on a host, the reads of a loop grow to the cost of a poll, for each kind of clock" {
 	for clock in $(scaled 'monotonic time rusage sysinfo' 'monotonic time'); do
 		on_host "$clock"

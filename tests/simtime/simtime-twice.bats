@@ -32,6 +32,7 @@ setup() {
 	run -127 simtime --twice -- ./missing
 }
 
+# bats test_tags=long
 @test "one that computes while others wait for the time goes on, and is no function of the seed" {
 	run simtime --twice -- python3 - <<'EOF'
 import threading

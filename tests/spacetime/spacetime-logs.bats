@@ -77,6 +77,7 @@ compare_logs() {
 	done
 }
 
+# bats test_tags=long
 @test "entries that travel in fragments are known" {
 	for program in raft-node paxos-node; do
 		for seed in $(scaled '1 2' 2); do
