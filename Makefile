@@ -349,6 +349,9 @@ DIRECTORIES = bin lib/pkgconfig include/faultline share/faultline share/faultlin
 # This file lists the directories that `make install` has created, so that `make uninstall` can remove them.
 CREATED = $(TO)/share/faultline/folders
 
+# Only the previous release has these files. They remain after an installation over it.
+RETIRED_TO = share/faultline/host-client.sh share/faultline/host-legacy.sh
+
 .PHONY: install install-library install-folders uninstall uninstall-library
 
 install: all install-folders install-library  ## install under PREFIX (/usr/local), with pages, guides and completions; DESTDIR is honoured
@@ -389,7 +392,7 @@ install-folders:
 uninstall: uninstall-library  ## remove what install put there, and the folders that it made and that are empty
 	rm -f $(TOOLS:%=$(TO)/bin/%) $(PAGES:%=$(TO)/share/%) $(GUIDES:man/guide/%=$(TO)/$(GUIDE_DIR)/%)
 	for f in $(FUNCTIONS); do rm -f $(TO)/share/man/man3/$${f#*:}.3; done
-	rm -f $(patsubst %,$(TO)/%,$(BATS_TO) $(BATS_LINKS_TO) $(SCRIPTS_TO) $(SERVICES_TO) $(SHARED_TO))
+	rm -f $(patsubst %,$(TO)/%,$(BATS_TO) $(BATS_LINKS_TO) $(SCRIPTS_TO) $(SERVICES_TO) $(SHARED_TO) $(RETIRED_TO))
 	rm -f $(COMPLETED:%=$(TO)/$(BASH_DIR)/%) $(COMPLETED:%=$(TO)/$(ZSH_DIR)/_%) $(COMPLETED:%=$(TO)/$(FISH_DIR)/%.fish)
 	@made=$$(cat $(CREATED) 2>/dev/null); \
 	rm -f $(CREATED); \

@@ -50,6 +50,13 @@ from_build() {
 	assert_equal "$(find . -mindepth 1)" ''
 }
 
+@test "uninstall also removes the files that only the previous release installed" {
+	from_build install PREFIX="$PWD/usr"
+	touch usr/share/faultline/host-{client,legacy}.sh
+	from_build uninstall PREFIX="$PWD/usr"
+	assert_equal "$(find . -mindepth 1)" ''
+}
+
 @test "what was there stays, empty folders too; DESTDIR may have spaces" {
 	mkdir -p 'a package/usr/bin' 'a package/usr/share/man/man1'
 	touch 'a package/usr/share/man/man1/other.1'
