@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2015,SC2016,SC2034,SC2046,SC2086,SC2093,SC2154  # faultline-host shares variables; pid lists are split at spaces
+# shellcheck shell=sh disable=SC2034,SC2154  # faultline-host shares variables
 # host-tls.sh: the uses of socat in faultline-host, which are the HTTP port, the check of the ports, and `connect` without
 # netfault.  netfault itself carries the TLS connections of a host.
 
@@ -26,7 +26,7 @@ keys() { printf %s ",cert=$(path "$own")${certificate_key:+,key=$(path "$certifi
 tls_to() { printf %s "OPENSSL:$2:$3$(family "$2"),commonname=$1,connect-timeout=1,$4$(keys)"; }
 
 # listen_options PORT TCP_OPTIONS MOST: prints the part of a socat address that accepts MOST connections at the port.
-listen_options() { printf %s "$1,bind=$listen$(family "$listen"),fork,reuseaddr,so-reuseport,backlog=4096,max-children=$3,$2"; }
+listen_options() { printf %s "$1,bind=$listen$(family "$listen"),fork,reuseaddr,backlog=4096,max-children=$3,$2"; }
 
 # --- socat's messages -----------------------------------------------------------------
 
@@ -36,41 +36,6 @@ drop_warnings() { sed -u -e '/] W /{ /] W SSL_/!d; }' "$@"; }
 
 # Prints the option that turns warnings off, if this socat has it.
 no_warnings() { ! socat -d0 -V >/dev/null 2>&1 || echo -d0; }
-
-# --- Internal commands ----------------------------------------------------------------
-
-# socat 1.7.4 can loop forever if it gets SIGTERM while it closes a TLS connection.  So the last signal to any socat
-# with such a connection is SIGKILL.
-stop_group() {
-	trap '' TERM
-	kill 0
-	sleep 0.1
-	kill -s KILL 0
-}
-
-# listener PARENT FLAG COMMAND...: keeps the listening socat running.  On SIGHUP it starts another one, which reads the
-# certificates again, and then removes the file FLAG.  The two overlap, so that the port never closes.  The established
-# connections are separate processes, and continue.
-listener() {
-	trap 'renew=1' HUP
-	trap stop_group TERM
-	[ "$PPID" = "$1" ] || exit # the parent exited before --pdeathsig took effect
-	flag=$2 current=''
-	shift 2
-	while :; do
-		renew=''
-		setpriv --pdeathsig TERM "$@" &
-		next=$!
-		sleep 1
-		if kill -0 $next 2>/dev/null; then
-			[ -z "$current" ] || kill $current
-			current=$next
-		fi
-		[ -n "$renew" ] || rm -f "$flag"
-		[ -n "$renew" ] || [ -z "$current" ] || wait $current
-		kill -0 "$current" 2>/dev/null || current=''
-	done
-}
 
 # --- Ports ----------------------------------------------------------------------------
 

@@ -35,6 +35,18 @@ start_single() {
 	eventually replies 200 /livez
 }
 
+@test "the listener is started again after a crash, and removes no file of the user" {
+	make_cluster n1
+	mkdir -p n1/run
+	echo mine >n1/run/reloading-http
+	start_host n1
+	eventually replies 200 /readyz
+	helpers=$(pgrep -d , -P "$(pgrep -x netfault -P "$(cat n1/run/pid)")")
+	kill -s KILL "$(pgrep -x socat -P "$helpers")"
+	eventually replies 200 /readyz
+	assert_equal "$(cat n1/run/reloading-http)" mine
+}
+
 @test "a host whose node is paused is not live" {
 	start_single
 	kv -s unix:n1/run/control net pause n1
