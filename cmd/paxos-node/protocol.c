@@ -130,6 +130,13 @@ static bool can_elect(void *driver, uint64_t members)
 	return paxos_suffices(d->core, members);
 }
 
+static bool can_commit(void *driver, uint64_t members)
+{
+	const struct paxos_driver *d = driver;
+
+	return paxos_can_choose(d->core, members);
+}
+
 static void chosen_members(void *driver, struct members *members)
 {
 	const struct paxos_driver *d = driver;
@@ -172,6 +179,7 @@ const struct protocol paxos_protocol = {
 	.may_retire = may_retire,
 	.stays_learner = stays_learner,
 	.can_elect = can_elect,
+	.can_commit = can_commit,
 	.members = chosen_members,
 	.standing = status,
 };

@@ -184,6 +184,8 @@ struct protocol {
 	bool (*stays_learner)(void *, const char *name);
 	/* NULL for majorities, or: can these members, one bit per position, elect a leader? */
 	bool (*can_elect)(void *, uint64_t members);
+	/* The same for committing an entry. */
+	bool (*can_commit)(void *, uint64_t members);
 	/* The committed configuration. */
 	void (*members)(void *, struct members *);
 	void (*standing)(void *, struct standing *);

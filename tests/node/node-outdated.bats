@@ -107,3 +107,17 @@ refuses_and_admits() {
 		[ "$(kv -s unix:n1.sock --to n1 status | jq .cluster_id)" = null ]
 	END
 }
+
+@test "a joiner does not become a voter under a leader that is too old" {
+	with_members <<-'END'
+		states 5 n1
+		# An old leader's request for the status has no version.
+		sed -i '1i s/"type":"status","msg_id":1,"understands":[0-9]*/"type":"status","msg_id":1/' n1.edit
+		netfault --listen unix:net --members n1 -n 'n1=bash node n1' -n "n2=$NODE --data n2 --join" 2>log </dev/null &
+		kv --to n1 put a 1
+		kv --to n1 join n2 && fail 'n2 has joined'
+		grep "^n2: .*node 'n1' runs a release before 0.6.0" log
+		[ "$(kv --to n1 status | jq -c .voters)" = '["n1"]' ]
+		kv --to n1 put a 2
+	END
+}

@@ -37,7 +37,7 @@ reasons() {
 	assert_output $'14 key_is_lock\n14 key_is_lock\n14 key_is_lock'
 }
 
-@test "a session stores that reply without its reason, as older nodes of the cluster do" {
+@test "a session stores that reply without its reason" {
 	jq -nc '({type: "lease", lease: "l", ttl: 86400000, lock: "k", msg_id: 1},
 		{type: "delete", key: "k", session: "s", seq: 1, msg_id: 2}, {type: "sessions", msg_id: 3}) | {src: "c", dest: "n1", body: .}' |
 		"${NODE:-raft-node}" --quiet --volatile --id n1 --nodes n1 --request-timeout 60s >"$BATS_TEST_TMPDIR/replies"

@@ -42,3 +42,18 @@ stored=$(sync_ok 221 n2 '"complete":true,"incarnation":2')
 	deposed_leave '"in":[1,"n1"],' '221 net {"type":"tick"}'
 	assert_equal "$said" ""
 }
+
+@test "leave: a request that waits for its confirmation does not run again after the node has joined again" {
+	sed 's/$/\n> */' <<-'.' | leader_scene
+		203 n2 {"type":"accepted","ballot":[1,"n1"],"chosen":0,"incarnation":2}
+		210 c1 {"type":"leave","msg_id":1,"node":"n3"}
+		211 n2 {"type":"accepted","ballot":[1,"n1"],"slot":1,"count":1,"incarnation":2}
+		212 n2 {"type":"sync_ok","epoch":1,"after":"","complete":true,"incarnation":2,"registers":[]}
+		213 n2 {"type":"accepted","ballot":[1,"n1"],"chosen":1,"epoch":1,"incarnation":2}
+		220 c2 {"type":"join","msg_id":1,"node":"n3"}
+		221 n3 {"type":"status_ok","in_reply_to":1,"understands":6,"ballot":null,"voters":[]}
+		222 n2 {"type":"accepted","ballot":[1,"n1"],"slot":2,"count":1,"incarnation":2}
+		260 net {"type":"tick"}
+	.
+	assert_regex "$(jq -r 'select(.dest == "c1").body | "\(.code) \(.text)"' scene.out)" '^0 .*reversed'
+}

@@ -20,7 +20,7 @@ static inline void answer_text(struct buf *answer, struct wire_text text)
 	buf_add(answer, text.p, text.len);
 }
 
-/* A reply that a session stores must have no reason: it is part of the state, which nodes of older releases share. */
+/* A reply that a session stores must have no reason: it is part of the state, which an old log must rebuild unchanged. */
 static inline void answer_failure(struct buf *answer, struct wire_failure failure)
 {
 	answer_constant(answer, "\"type\":\"error\"");

@@ -442,6 +442,8 @@ bool paxos_conflict_is_size(const struct paxos *);
 
 /* Are these members of paxos_config_chosen, by place a bit each, a quorum of phase 1? */
 bool paxos_suffices(const struct paxos *, uint64_t members);
+/* The same for phase 2. */
+bool paxos_can_choose(const struct paxos *, uint64_t members);
 
 /* For state_record: the members counted, and the registers, one by one from 0 on; false: no more. */
 bool paxos_counted_at(const struct paxos *, size_t, struct paxos_member *);

@@ -158,6 +158,11 @@ bool paxos_suffices(const struct paxos *px, uint64_t members)
 	return paxos_is_quorum(&px->server, paxos_config_chosen(px), PAXOS_PHASE_1, members);
 }
 
+bool paxos_can_choose(const struct paxos *px, uint64_t members)
+{
+	return paxos_is_quorum(&px->server, paxos_config_chosen(px), PAXOS_PHASE_2, members);
+}
+
 /* --- Incarnations --- */
 
 bool paxos_votes(const struct paxos *px)

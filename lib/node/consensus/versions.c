@@ -19,24 +19,32 @@ static struct peer_version *find_peer(struct versions *versions, struct wire_tex
 	return nullptr;
 }
 
+static struct peer_version *add_peer(struct versions *versions, struct wire_text name)
+{
+	struct peer_version *peer = &versions->peer[versions->peers++];
+
+	*peer = (struct peer_version){ .is_new = true };
+	memcpy(peer->name, name.p, name.len);
+	return peer;
+}
+
 static void follow_configuration(struct consensus *c)
 {
 	struct versions *versions = &c->versions;
 	struct standing standing;
 
 	consensus_standing(c, &standing);
+	versions->awaits_join = !standing.members.count;
+	if (versions->awaits_join)
+		return;
 	for (uint32_t i = versions->peers; i-- > 0;)
 		if (!members_find(&standing.members, versions->peer[i].name))
 			versions->peer[i] = versions->peer[--versions->peers];
 	for (uint32_t i = 0; i < standing.members.count; i++) {
 		const char *name = standing.members.member[i].name;
-		struct peer_version *peer;
 
-		if (env_is_self(c->env, name) || find_peer(versions, wire_text_of(name)))
-			continue;
-		peer = &versions->peer[versions->peers++];
-		*peer = (struct peer_version){ .is_new = true };
-		memcpy(peer->name, name, strlen(name));
+		if (!env_is_self(c->env, name) && !find_peer(versions, wire_text_of(name)))
+			add_peer(versions, wire_text_of(name));
 	}
 }
 
@@ -178,10 +186,30 @@ static void note_return(struct consensus *c, struct peer_version *peer)
 		ask_unless_recent(c, peer);
 }
 
+/*
+ * A joiner knows no members.  Its query precedes its first reply to a leader, so it refuses an old one before it can become a
+ * voter.  Returns nullptr for the line of a client.
+ */
+static struct peer_version *meet_leader(struct consensus *c, const struct wire_line *line)
+{
+	bool is_message = line->msg_id.kind == WIRE_ABSENT && line->in_reply_to.kind == WIRE_ABSENT && !wire_text_is(line->src, "net");
+	bool has_stated = consensus_stated_release(line) != RELEASE_UNKNOWN;
+	struct peer_version *peer;
+
+	if (c->versions.peers == MEMBERS_MAX || !(has_stated || is_message || node_sender(line) != IDENTITY_NONE))
+		return nullptr;
+	peer = add_peer(&c->versions, line->src);
+	if (!has_stated)
+		ask(c, peer);
+	return peer;
+}
+
 bool consensus_admits_release(struct consensus *c, const struct wire_line *line)
 {
 	struct peer_version *peer = find_peer(&c->versions, line->src);
 
+	if (!peer && c->versions.awaits_join)
+		peer = meet_leader(c, line);
 	if (!peer)
 		return true;
 	peer->heard_ns = c->env->now_ns;
@@ -239,6 +267,7 @@ bool consensus_may_log_mark(struct consensus *c)
 {
 	uint64_t voters = 0, supported = 0;
 	struct standing standing;
+	bool can_commit;
 
 	consensus_standing(c, &standing);
 	for (uint32_t i = 0; i < standing.members.count; i++) {
@@ -251,5 +280,6 @@ bool consensus_may_log_mark(struct consensus *c)
 		if (env_is_self(c->env, member->name) || (peer && peer->release == RELEASE_SUPPORTED))
 			supported |= UINT64_C(1) << i;
 	}
-	return consensus_is_quorum(c, supported, voters) && c->hooks->log_fits(c->env->node, MARK_BYTES);
+	can_commit = c->protocol->can_commit ? c->protocol->can_commit(c->driver, supported) : consensus_is_quorum(c, supported, voters);
+	return can_commit && c->hooks->log_fits(c->env->node, MARK_BYTES);
 }

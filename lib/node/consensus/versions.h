@@ -36,6 +36,7 @@ struct peer_version {
 struct versions {
 	struct peer_version peer[MEMBERS_MAX];  /* the other members, as of the last check */
 	uint32_t peers;
+	bool awaits_join;               /* this node knows no members, and the table has the nodes that have contacted it */
 	uint64_t check_ns;              /* when the next check is due */
 };
 

@@ -69,7 +69,7 @@ static void answer_page(const struct kv *kv, const struct request *q, const stru
 	free(first);
 }
 
-/* A session would put the request into the log, where older nodes do not know it. */
+/* A session would put the request into the log, and no store version has such an entry. */
 static const char *parse_page(struct request *q, const struct request_source *source)
 {
 	return q->seq ? "a list of locks or leases cannot be requested in a session" : list_parse(q, source);

@@ -12,7 +12,7 @@ const char *list_parse(struct request *q, const struct request_source *source)
 	struct wire_value field[FIELDS];
 
 	request_find_fields(source, WIRE_NAMES("prefix", "after", "limit"), field);
-	/* A request with a session is logged, and older nodes know only strings. */
+	/* A request with a session is logged, and a logged one has only strings. */
 	if (!canon_stem(&field[PREFIX], &q->prefix, &q->scratch[0]) || (q->seq && field[PREFIX].kind == WIRE_OTHER))
 		return "'prefix' must be a string";
 	q->after = (struct wire_text){};

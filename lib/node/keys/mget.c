@@ -84,7 +84,7 @@ static void answer_all(struct mget *m, struct buf *answer)
 	buf_putc(answer, ']');
 }
 
-/* A session would put the request into the log, where older nodes do not know it. */
+/* A session would put the request into the log, and no store version has such an entry. */
 static const char *parse_mget(struct request *q, const struct request_source *source)
 {
 	struct wire_value keys;

@@ -1,5 +1,6 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick */
 /* lib/node/consensus: the view, refusals, the cluster's identity, postponed elections, and the runtime's records. */
+#include "lib/node/consensus/state.h"
 #include "lib/node/keys/mark.h"
 #include "tests/node/unit/node_rig.h"
 
@@ -280,6 +281,26 @@ static void a_cluster_without_an_id_gets_one_when_a_quorum_has_stated_the_base_v
 	assert_true(identity_is_id(mark.id) && mark.id % 2 == 0);
 }
 
+static bool only_all_can_commit(void *, uint64_t members)
+{
+	return members == 07;
+}
+
+static void a_mark_needs_a_quorum_that_can_commit_and_not_one_that_can_elect(void **state)
+{
+	static struct protocol flexible;
+
+	(void)state;
+	start();
+	flexible = *node.consensus->protocol;
+	flexible.can_commit = only_all_can_commit;
+	node.consensus->protocol = &flexible;
+	peer_states_version("n2", NODE_BASE_VERSION);
+	assert_false(consensus_may_log_mark(node.consensus));
+	peer_states_version("n3", NODE_BASE_VERSION);
+	assert_true(consensus_may_log_mark(node.consensus));
+}
+
 static void only_its_own_statement_refuses_a_member(void **state)
 {
 	static const char *const harmless[] = {
@@ -531,6 +552,7 @@ int main(void)
 		NODE_TEST(a_new_cluster_serves_only_after_its_id_is_committed),
 		NODE_TEST(messages_that_are_not_the_protocols_are_left_to_the_caller),
 		NODE_TEST(a_cluster_without_an_id_gets_one_when_a_quorum_has_stated_the_base_version),
+		NODE_TEST(a_mark_needs_a_quorum_that_can_commit_and_not_one_that_can_elect),
 		NODE_TEST(only_its_own_statement_refuses_a_member),
 		NODE_TEST(a_peer_that_returns_and_states_no_version_gets_a_snapshot_after_an_election_timeout),
 		NODE_TEST(a_flushing_minority_postpones_the_election_only_after_three_timeouts),

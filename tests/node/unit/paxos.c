@@ -75,6 +75,18 @@ static void an_empty_row_of_a_grid_is_not_a_quorum(void **state)
 	paxos_free(c);
 }
 
+static void a_quorum_that_elects_may_be_too_small_to_choose(void **state)
+{
+	struct paxos *c = one_of_three();
+
+	(void)state;
+	paxos_load_quorums(c, &(struct paxos_quorums){ .count1 = 1, .count2 = 3 });
+	assert_true(paxos_suffices(c, 1));
+	assert_false(paxos_can_choose(c, 3));
+	assert_true(paxos_can_choose(c, 7));
+	paxos_free(c);
+}
+
 /* --- Many configurations --- */
 
 enum { CHANGES = 400 };
@@ -450,6 +462,7 @@ int main(void)
 		cmocka_unit_test(half_a_million_slots_take_little_memory),
 		cmocka_unit_test(quorums_that_need_not_meet_are_refused),
 		cmocka_unit_test(an_empty_row_of_a_grid_is_not_a_quorum),
+		cmocka_unit_test(a_quorum_that_elects_may_be_too_small_to_choose),
 		cmocka_unit_test(a_server_restarts_after_many_changes_of_members),
 		cmocka_unit_test(a_server_learns_many_changes_of_members_from_one_message),
 		cmocka_unit_test(a_core_takes_any_message),
