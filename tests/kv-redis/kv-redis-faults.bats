@@ -312,7 +312,9 @@ setup_file() {
 		def fetches_if_first_is_stale(commands):
 		    relay.requests.clear()
 		    starts(client.pipeline([['INCR', 'busy']] * 1000 + commands)[-1], '-ERR')
-		    stale = ['stale' in body for body in relay.requests if "'big'" in str(body)]
+		    # kv-redis repeats a request whose reply is slow.
+		    fetches = {str(dict(body, msg_id=0)): 'stale' in body for body in relay.requests if "'big'" in str(body)}
+		    stale = list(fetches.values())
 		    return stale[0] and stale
 
 		script = [['EVAL', "local s = redis.call('get', KEYS[1]) while true do s = s .. s end", 1, 'big']]
