@@ -50,3 +50,13 @@ teardown() {
 	run -3 "$NODE" --id n1 --join --data d --lockstep <<<"{\"src\":\"n2\",\"dest\":\"n1\",\"at\":1,\"body\":{$message}}"
 	assert_output --regexp "node 'n1' supports versions of the store up to [0-9]+, but its cluster has version 200: upgrade this node"
 }
+
+@test "a joiner does not ask a client for its version" {
+	play --join --volatile <<-'END'
+		1 c1 {"type":"write","key":"a","value":1}
+		> *
+		2 c2 {"type":"status","msg_id":1}
+		> *
+	END
+	assert_equal "$(jq -r 'select(.dest != "net").body.type' scene.out)" status_ok
+}

@@ -182,6 +182,8 @@ bool consensus_admits(struct consensus *c, const struct wire_line *line, bool bl
 
 	if (is_greeting(line) && !founding_admits_greeting(c, line))
 		return false;
+	if (from_leader)
+		versions_meet_leader(c, line);
 	blank = blank && !c->hooks->snapshot_is_pending(c->env->node);
 	if (theirs != ours && !blank)
 		refuse(c, line, ours ? "does not belong to this new cluster" : "belongs to a new cluster",

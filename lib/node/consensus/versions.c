@@ -186,30 +186,32 @@ static void note_return(struct consensus *c, struct peer_version *peer)
 		ask_unless_recent(c, peer);
 }
 
-/*
- * A joiner knows no members.  Its query precedes its first reply to a leader, so it refuses an old one before it can become a
- * voter.  Returns nullptr for the line of a client.
- */
-static struct peer_version *meet_leader(struct consensus *c, const struct wire_line *line)
+void versions_meet_leader(struct consensus *c, const struct wire_line *line)
 {
-	bool is_message = line->msg_id.kind == WIRE_ABSENT && line->in_reply_to.kind == WIRE_ABSENT && !wire_text_is(line->src, "net");
-	bool has_stated = consensus_stated_release(line) != RELEASE_UNKNOWN;
+	struct versions *versions = &c->versions;
 	struct peer_version *peer;
 
-	if (c->versions.peers == MEMBERS_MAX || !(has_stated || is_message || node_sender(line) != IDENTITY_NONE))
-		return nullptr;
-	peer = add_peer(&c->versions, line->src);
-	if (!has_stated)
+	if (!versions->awaits_join || versions->peers == MEMBERS_MAX || find_peer(versions, line->src))
+		return;
+	peer = add_peer(versions, line->src);
+	if (consensus_stated_release(line) == RELEASE_UNKNOWN)
 		ask(c, peer);
-	return peer;
+}
+
+/* A leader sends this request before it adds a joiner.  Unlike that of a client, it has a version or a cluster id. */
+static bool is_check_of_joiner(const struct wire_line *line)
+{
+	return wire_text_is(line->type, "status") &&
+	       (consensus_stated_release(line) != RELEASE_UNKNOWN || node_sender(line) != IDENTITY_NONE);
 }
 
 bool consensus_admits_release(struct consensus *c, const struct wire_line *line)
 {
-	struct peer_version *peer = find_peer(&c->versions, line->src);
+	struct peer_version *peer;
 
-	if (!peer && c->versions.awaits_join)
-		peer = meet_leader(c, line);
+	if (c->versions.awaits_join && is_check_of_joiner(line))
+		versions_meet_leader(c, line);
+	peer = find_peer(&c->versions, line->src);
 	if (!peer)
 		return true;
 	peer->heard_ns = c->env->now_ns;

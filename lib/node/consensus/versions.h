@@ -36,12 +36,14 @@ struct peer_version {
 struct versions {
 	struct peer_version peer[MEMBERS_MAX];  /* the other members, as of the last check */
 	uint32_t peers;
-	bool awaits_join;               /* this node knows no members, and the table has the nodes that have contacted it */
+	bool awaits_join;               /* this node knows no members, and the table has the leaders that have contacted it */
 	uint64_t check_ns;              /* when the next check is due */
 };
 
 /* Call it before the first message. */
 void versions_start(struct consensus *);
+/* A joiner knows no members.  It asks the sender before it replies, and so refuses an old leader before it becomes a voter. */
+void versions_meet_leader(struct consensus *, const struct wire_line *);
 /* The member may return with another release. */
 void versions_peer_down(struct consensus *, const char *name);
 
