@@ -73,7 +73,7 @@ assert_lists_all_keys() {
 @test "requests keep their order while the first one waits for the store's version" {
 	for id in n1 n2; do
 		unpack 0.1.0 "$NODE" log
-		jq -c --arg id $id '{at: 1e6, src: "c", dest: $id, body: (. + {msg_id: input_line_number})}' >requests <<-'.'
+		jq -c --arg id $id '{at: 1000000, src: "c", dest: $id, body: (. + {msg_id: input_line_number})}' >requests <<-'.'
 			{"type":"write","key":"a","value":1,"ttl":100000}
 			{"type":"cas","key":"a","from":1,"to":2}
 			{"type":"txn","txn":[["get","a"],["d","a"]]}
