@@ -232,7 +232,7 @@ static bool read_fields(const struct wire_value *f, struct raft_message *m, stru
 	return false;
 }
 
-/* What a client calls a hello is not the protocol's. */
+/* A client's request can have the type hello too, but no incarnation. */
 static bool is_ours(int type, const struct wire_line *line, const struct wire_value *f, struct raft_message *m)
 {
 	if (type == RAFT_HELLO)

@@ -287,7 +287,7 @@ void node_cancel_after(struct node *node, const char *peer, enum lane lane, uint
 
 bool node_may_send_entries(struct node *node, const char *peer)
 {
-	return space_may_send_entries(node->space, peer);
+	return consensus_may_send_entries(node->consensus, peer) && space_may_send_entries(node->space, peer);
 }
 
 void node_answer(struct node *node, uint64_t number, struct wire_text inside)

@@ -343,7 +343,7 @@ void node_transfer(struct node *, const struct transfer *);
 /* Drops the lane's messages after the one whose label has this subject and end, or all if there is none. */
 void node_cancel_after(struct node *, const char *peer, enum lane, uint64_t subject, uint64_t end);
 
-/* False if a message with entries should be left out, as if it were lost: the peer has no room for them. */
+/* False if a message with entries should be left out, as if it were lost: the peer may be too old, or has no room. */
 bool node_may_send_entries(struct node *, const char *peer);
 
 /* The answer to a request of the protocol's own: `"type":...` and the members.  A number that waits no longer is left alone. */

@@ -1,8 +1,9 @@
 #!/usr/bin/env bats
 # A node refuses a member whose release is too old.  That member is a current node whose output is edited.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol,unsanitized
-# inputs: $NODE kv netfault simtime
+# inputs: $NODE kv netfault simtime tests/fixtures/releases
 
+load stored.bash
 load timing.bash
 
 # with_members NETFAULT-OPTION... <SCRIPT: while the file ID.edit exists, a node starts with that script of sed on its output.
@@ -70,6 +71,42 @@ refuses_and_admits() {
 
 @test "a member that states no version is refused too, also without hints from the network" {
 	refuses_and_admits none --no-hints
+}
+
+# returns_after_the_mark [RESTARTED-NODE...]: n3 is down while the others raise a store of version 5, and returns without an upgrade.
+returns_after_the_mark() {
+	unpack 0.5.0 "$NODE" log
+	echo '{"at":"0ms","type":"crash","node":"n3"}' >plan
+	restarted=$* with_members --plan plan <<-'END'
+		# Without a snapshot, the mark stays in the log.
+		sed -i 's/ --snapshot-every 10//' node
+		states 5 n3
+		# An old node is silent at its start.
+		printf '/"type":"%s",/d\n' status request_vote >>n3.edit
+		start
+		kv put a 1
+		[ "$(kv --to n1 status | jq -c '[.store_version, .outdated]')" = '[6,null]' ]
+		for id in $restarted; do kv net restart $id; done
+		kv put a 2
+		kv net restart n3
+		sleep 3
+		! grep -F '["version",6' n3.input || fail 'n3 got the mark'
+		kv health >health 2>&1 && fail 'the cluster is healthy'
+		grep 'n3 runs a release that is too old' health
+
+		rm n3.edit
+		kv net restart n3
+		kv wait caught-up
+		[ "$(kv --to n3 get a)" = 2 ]
+	END
+}
+
+@test "a member that is too old and starts late is refused before it gets the mark" {
+	returns_after_the_mark
+}
+
+@test "a late member gets no mark from nodes that have loaded it from their logs either" {
+	returns_after_the_mark n1 n2
 }
 
 @test "a node among members that are too old changes no file, and keeps running" {

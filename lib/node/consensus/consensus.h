@@ -286,6 +286,8 @@ bool consensus_refuses(struct consensus *, const char *name);
 json_t *consensus_refused_members(const struct consensus *);
 /* False while this peer's release may be too old to load a snapshot.  The protocol repeats its attempt. */
 bool consensus_may_send_snapshot(struct consensus *, const char *name);
+/* The same for entries, among which may be a mark that such a release lacks. */
+bool consensus_may_send_entries(struct consensus *, const char *name);
 /* True if the log has room for the mark of NODE_BASE_VERSION, and a quorum understands it.  Otherwise it would block the log. */
 bool consensus_may_log_mark(struct consensus *);
 /* Call the first in each turn.  The second returns when it is due, or UINT64_MAX. */

@@ -90,7 +90,10 @@ void consensus_entry_loaded(struct consensus *c, uint64_t index, struct wire_tex
 	struct identity *identity = &c->identity;
 	struct mark mark;
 
-	if (!mark_parse(command, &mark) || !mark.has_id)
+	if (!mark_parse(command, &mark))
+		return;
+	versions_note_mark(c, &mark);
+	if (!mark.has_id)
 		return;
 	/* Paxos may load a proposal that lost after the one that was chosen. */
 	if (identity->jump.id == c->view.cluster_id && identity_is_id(c->view.cluster_id))

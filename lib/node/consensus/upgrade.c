@@ -37,6 +37,7 @@ void consensus_record_mark(struct consensus *c, struct wire_text entry)
 	if (!mark_parse(entry, &mark))
 		return;
 	require_version(c, mark.version);
+	versions_note_mark(c, &mark);
 	if (c->upgrade.recorded >= mark.version)
 		return;
 	c->upgrade.recorded = mark.version;

@@ -78,6 +78,12 @@ void versions_peer_down(struct consensus *c, const char *name)
 	peer->may_be_old = true;
 }
 
+/* The mark that founds a cluster has an odd id (identity.c). */
+void versions_note_mark(struct consensus *c, const struct mark *mark)
+{
+	c->versions.has_raising_mark |= mark->version >= NODE_BASE_VERSION && mark->id % 2 == 0;
+}
+
 /* --- Asking --- */
 
 /* As a line to a client, the query also reaches a refused member. */
@@ -219,6 +225,7 @@ bool consensus_admits_release(struct consensus *c, const struct wire_line *line)
 	case RELEASE_SUPPORTED:
 		peer->release = RELEASE_SUPPORTED;
 		peer->is_new = false;
+		peer->was_supported = true;
 		break;
 	case RELEASE_REFUSED:
 		refuse(c, peer, line);
@@ -263,6 +270,17 @@ bool consensus_may_send_snapshot(struct consensus *c, const char *name)
 		return true;
 	ask_unless_recent(c, peer);
 	return false;
+}
+
+/* An old release exits at the mark too.  A member that has stated a supported version once does not wait again. */
+bool consensus_may_send_entries(struct consensus *c, const char *name)
+{
+	const struct peer_version *peer;
+
+	if (!c->versions.has_raising_mark)
+		return true;
+	peer = find_peer(&c->versions, wire_text_of(name));
+	return !peer || peer->was_supported || consensus_may_send_snapshot(c, name);
 }
 
 bool consensus_may_log_mark(struct consensus *c)

@@ -12,20 +12,22 @@
  * the lines of a refused member, and sends it only the query, once per second.  For the protocol, that is a partition.
  *
  * Invariants:
- * - Only a member's own statement refuses it, so a script that plays a peer need not reply to the query.  Until a reply
- *   arrives, the marks keep the replicas equal (upgrade.c).
+ * - Only a member's own statement refuses it, so a script that plays a peer need not reply to the query.  Data that would stop
+ *   an old release waits for the reply, for at most an election timeout.  After that, the marks keep the replicas equal (upgrade.c).
  * - Nothing here is stored, and a refusal changes no file.
  */
 #ifndef NODE_CONSENSUS_VERSIONS_H
 #define NODE_CONSENSUS_VERSIONS_H
 
 #include "lib/node/consensus/consensus.h"
+#include "lib/node/keys/mark.h"
 
 struct peer_version {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	enum peer_release release;
 	bool is_new;                    /* it has neither been asked nor stated a supported version */
 	bool has_returned;              /* a line has arrived since its release became unknown */
+	bool was_supported;             /* it has stated a supported version since this node started */
 	bool may_be_old;                /* it may have restarted unseen, so a snapshot waits for its statement */
 	uint64_t asked_ns;
 	uint64_t awaited_ns;            /* when it was first asked after its return, or 0 */
@@ -37,6 +39,7 @@ struct versions {
 	struct peer_version peer[MEMBERS_MAX];  /* the other members, as of the last check */
 	uint32_t peers;
 	bool awaits_join;               /* this node knows no members, and the table has the leaders that have contacted it */
+	bool has_raising_mark;          /* the log raises an older store, whose members may still run an older release */
 	uint64_t check_ns;              /* when the next check is due */
 };
 
@@ -46,5 +49,7 @@ void versions_start(struct consensus *);
 void versions_meet_leader(struct consensus *, const struct wire_line *);
 /* The member may return with another release. */
 void versions_peer_down(struct consensus *, const char *name);
+/* Call it for each mark that is loaded or logged. */
+void versions_note_mark(struct consensus *, const struct mark *);
 
 #endif

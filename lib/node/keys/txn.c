@@ -239,7 +239,7 @@ static void merge_sessions(struct kv *kv, uint64_t index, const struct request *
 
 /* --- All of them --- */
 
-/* What was sent comes back at any length; but a txn of version 1 counts it. */
+/* The reply repeats the operations, which count against the limit only in a txn of version 1. */
 static bool is_too_long(const struct txn *txn, const struct op *op, const struct entry *e)
 {
 	size_t more = op->json.len + (returns_value(op) ? e->head.len + e->tail.len : 0);
