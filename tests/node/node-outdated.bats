@@ -21,7 +21,7 @@ with_members() {
 				echo "s/,\"understands\":[0-9]*/,\"understands\":$1/; s/,\"understands\":none//" >"$2.edit"
 			}
 			start() {
-				netfault --listen unix:net $options -n 3 -- bash node '{id}' 2>>log </dev/null &
+				netfault --listen unix:net $options -n 3 "$@" -- bash node '{id}' 2>>log </dev/null &
 			}
 			# types ID: lists the types of the messages that its peers have sent to that node.
 			types() {
@@ -73,21 +73,22 @@ refuses_and_admits() {
 	refuses_and_admits none --no-hints
 }
 
-# returns_after_the_mark [RESTARTED-NODE...]: n3 is down while the others raise a store of version 5, and returns without an upgrade.
+# returns_after_the_mark COMMANDS: n3 is down while the others raise a store of version 5, and returns without an upgrade.
+# The commands run before its return.
 returns_after_the_mark() {
 	unpack 0.5.0 "$NODE" log
 	echo '{"at":"0ms","type":"crash","node":"n3"}' >plan
-	restarted=$* with_members --plan plan <<-'END'
+	meanwhile=$1 with_members --plan plan --no-hints --delay 5ms <<-'END'
 		# Without a snapshot, the mark stays in the log.
 		sed -i 's/ --snapshot-every 10//' node
 		states 5 n3
 		# An old node is silent at its start.
 		printf '/"type":"%s",/d\n' status request_vote >>n3.edit
-		start
-		kv put a 1
+		start --members n1,n2,n3 -n "n4=$NODE --data n4 --join"
+		kv --to n1 put a 1
 		[ "$(kv --to n1 status | jq -c '[.store_version, .outdated]')" = '[6,null]' ]
-		for id in $restarted; do kv net restart $id; done
-		kv put a 2
+		eval "$meanwhile"
+		kv --to n1 put a 2
 		kv net restart n3
 		sleep 3
 		! grep -F '["version",6' n3.input || fail 'n3 got the mark'
@@ -102,11 +103,15 @@ returns_after_the_mark() {
 }
 
 @test "a member that is too old and starts late is refused before it gets the mark" {
-	returns_after_the_mark
+	returns_after_the_mark ''
 }
 
-@test "a late member gets no mark from nodes that have loaded it from their logs either" {
-	returns_after_the_mark n1 n2
+@test "a late member gets no mark from nodes that have loaded it from their logs" {
+	returns_after_the_mark 'kv net restart n1; kv net restart n2'
+}
+
+@test "a late member gets no mark from a leader that has joined in its absence" {
+	returns_after_the_mark 'kv join n4; kv transfer n4'
 }
 
 @test "a node among members that are too old changes no file, and keeps running" {

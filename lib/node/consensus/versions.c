@@ -44,7 +44,7 @@ static void follow_configuration(struct consensus *c)
 		const char *name = standing.members.member[i].name;
 
 		if (!env_is_self(c->env, name) && !find_peer(versions, wire_text_of(name)))
-			add_peer(versions, wire_text_of(name));
+			add_peer(versions, wire_text_of(name))->may_be_old = c->env->options->join;
 	}
 }
 
@@ -109,15 +109,23 @@ static void ask_unless_recent(struct consensus *c, struct peer_version *peer)
 		ask(c, peer);
 }
 
-static bool needs_query(const struct peer_version *peer)
+/* In a raised store, a follower also asks the members that it has not heard, so that its first entries as a leader need not wait. */
+static bool needs_query(const struct versions *versions, const struct peer_version *peer)
 {
-	return peer->release == RELEASE_REFUSED || (peer->release == RELEASE_UNKNOWN && (peer->is_new || peer->has_returned));
+	if (peer->release == RELEASE_UNKNOWN)
+		return peer->is_new || peer->has_returned || (versions->has_raising_mark && !peer->was_supported);
+	return peer->release == RELEASE_REFUSED;
+}
+
+static uint64_t silence_ns(const struct consensus *c)
+{
+	return later(CHECK_NS, c->env->options->election_max_ns);
 }
 
 /* Without hints from the network, only its silence shows that a member may have restarted. */
 static bool is_silent(const struct consensus *c, const struct peer_version *peer)
 {
-	return c->env->now_ns - peer->heard_ns >= later(CHECK_NS, c->env->options->election_max_ns);
+	return c->env->now_ns - peer->heard_ns >= silence_ns(c);
 }
 
 static void report_refusal(struct consensus *c, struct peer_version *peer)
@@ -141,7 +149,7 @@ void consensus_watch_versions(struct consensus *c)
 			report_refusal(c, peer);
 		if (is_silent(c, peer))
 			forget(peer);
-		if (needs_query(peer))
+		if (needs_query(versions, peer))
 			ask(c, peer);
 	}
 }
@@ -257,30 +265,43 @@ json_t *consensus_refused_members(const struct consensus *c)
 	return names;
 }
 
-/* An old release stores a snapshot that it cannot load, and exits.  So a member that returns gets time to state its version. */
-bool consensus_may_send_snapshot(struct consensus *c, const char *name)
+/* The configuration may have changed since the last check. */
+static struct peer_version *find_member(struct consensus *c, const char *name)
 {
-	struct peer_version *peer = find_peer(&c->versions, wire_text_of(name));
+	if (!find_peer(&c->versions, wire_text_of(name)))
+		follow_configuration(c);
+	return find_peer(&c->versions, wire_text_of(name));
+}
 
-	if (!peer || peer->release == RELEASE_SUPPORTED)
-		return true;
-	if (peer->release == RELEASE_REFUSED)
-		return false;
-	if (!peer->may_be_old || (peer->awaited_ns && c->env->now_ns - peer->awaited_ns >= c->env->options->election_min_ns))
+/* Returns true if the member has ignored the query for this long since its return.  Otherwise it repeats the query. */
+static bool ignores_query(struct consensus *c, struct peer_version *peer, uint64_t patience_ns)
+{
+	if (peer->awaited_ns && c->env->now_ns - peer->awaited_ns >= patience_ns)
 		return true;
 	ask_unless_recent(c, peer);
 	return false;
 }
 
+/* An old release stores a snapshot that it cannot load, and exits.  So a member that returns gets time to state its version. */
+bool consensus_may_send_snapshot(struct consensus *c, const char *name)
+{
+	struct peer_version *peer = find_member(c, name);
+
+	if (!peer || peer->release == RELEASE_SUPPORTED)
+		return true;
+	if (peer->release == RELEASE_REFUSED || !consensus_may_send_entries(c, name))
+		return false;
+	return !peer->may_be_old || ignores_query(c, peer, c->env->options->election_min_ns);
+}
+
 /* An old release exits at the mark too.  A member that has stated a supported version once does not wait again. */
 bool consensus_may_send_entries(struct consensus *c, const char *name)
 {
-	const struct peer_version *peer;
+	struct peer_version *peer = c->versions.has_raising_mark ? find_member(c, name) : nullptr;
 
-	if (!c->versions.has_raising_mark)
+	if (!peer || peer->was_supported)
 		return true;
-	peer = find_peer(&c->versions, wire_text_of(name));
-	return !peer || peer->was_supported || consensus_may_send_snapshot(c, name);
+	return peer->release != RELEASE_REFUSED && ignores_query(c, peer, silence_ns(c));
 }
 
 bool consensus_may_log_mark(struct consensus *c)
@@ -300,6 +321,7 @@ bool consensus_may_log_mark(struct consensus *c)
 		if (env_is_self(c->env, member->name) || (peer && peer->release == RELEASE_SUPPORTED))
 			supported |= UINT64_C(1) << i;
 	}
-	can_commit = c->protocol->can_commit ? c->protocol->can_commit(c->driver, supported) : consensus_is_quorum(c, supported, voters);
-	return can_commit && c->hooks->log_fits(c->env->node, MARK_BYTES);
+	/* The mark locks the others out, so the supported voters must be able to elect a leader as well as to commit. */
+	can_commit = !c->protocol->can_commit || c->protocol->can_commit(c->driver, supported);
+	return can_commit && consensus_is_quorum(c, supported, voters) && c->hooks->log_fits(c->env->node, MARK_BYTES);
 }

@@ -13,7 +13,7 @@
  *
  * Invariants:
  * - Only a member's own statement refuses it, so a script that plays a peer need not reply to the query.  Data that would stop
- *   an old release waits for the reply, for at most an election timeout.  After that, the marks keep the replicas equal (upgrade.c).
+ *   an old release waits for the reply, but only for a limited time.  After that, the marks keep the replicas equal (upgrade.c).
  * - Nothing here is stored, and a refusal changes no file.
  */
 #ifndef NODE_CONSENSUS_VERSIONS_H
@@ -28,7 +28,7 @@ struct peer_version {
 	bool is_new;                    /* it has neither been asked nor stated a supported version */
 	bool has_returned;              /* a line has arrived since its release became unknown */
 	bool was_supported;             /* it has stated a supported version since this node started */
-	bool may_be_old;                /* it may have restarted unseen, so a snapshot waits for its statement */
+	bool may_be_old;                /* it may have started unseen, so a snapshot waits for its statement */
 	uint64_t asked_ns;
 	uint64_t awaited_ns;            /* when it was first asked after its return, or 0 */
 	uint64_t heard_ns;              /* when its last line arrived */
@@ -45,7 +45,7 @@ struct versions {
 
 /* Call it before the first message. */
 void versions_start(struct consensus *);
-/* A joiner knows no members.  It asks the sender before it replies, and so refuses an old leader before it becomes a voter. */
+/* A joiner knows no members.  It asks the sender before it replies, and so usually refuses an old leader before it becomes a voter. */
 void versions_meet_leader(struct consensus *, const struct wire_line *);
 /* The member may return with another release. */
 void versions_peer_down(struct consensus *, const char *name);

@@ -281,24 +281,39 @@ static void a_cluster_without_an_id_gets_one_when_a_quorum_has_stated_the_base_v
 	assert_true(identity_is_id(mark.id) && mark.id % 2 == 0);
 }
 
-static bool only_all_can_commit(void *, uint64_t members)
+static bool only_all_suffice(void *, uint64_t members)
 {
 	return members == 07;
 }
 
-static void a_mark_needs_a_quorum_that_can_commit_and_not_one_that_can_elect(void **state)
+static bool any_suffice(void *, uint64_t members)
+{
+	return members;
+}
+
+static void assert_mark_needs_all(typeof(any_suffice) *can_elect, typeof(any_suffice) *can_commit)
 {
 	static struct protocol flexible;
 
-	(void)state;
 	start();
 	flexible = *node.consensus->protocol;
-	flexible.can_commit = only_all_can_commit;
+	flexible.can_elect = can_elect;
+	flexible.can_commit = can_commit;
 	node.consensus->protocol = &flexible;
 	peer_states_version("n2", NODE_BASE_VERSION);
 	assert_false(consensus_may_log_mark(node.consensus));
 	peer_states_version("n3", NODE_BASE_VERSION);
 	assert_true(consensus_may_log_mark(node.consensus));
+}
+
+static void a_mark_needs_a_quorum_that_can_commit(void **)
+{
+	assert_mark_needs_all(any_suffice, only_all_suffice);
+}
+
+static void a_mark_needs_a_quorum_that_can_elect(void **)
+{
+	assert_mark_needs_all(only_all_suffice, any_suffice);
 }
 
 static void only_its_own_statement_refuses_a_member(void **state)
@@ -552,7 +567,8 @@ int main(void)
 		NODE_TEST(a_new_cluster_serves_only_after_its_id_is_committed),
 		NODE_TEST(messages_that_are_not_the_protocols_are_left_to_the_caller),
 		NODE_TEST(a_cluster_without_an_id_gets_one_when_a_quorum_has_stated_the_base_version),
-		NODE_TEST(a_mark_needs_a_quorum_that_can_commit_and_not_one_that_can_elect),
+		NODE_TEST(a_mark_needs_a_quorum_that_can_commit),
+		NODE_TEST(a_mark_needs_a_quorum_that_can_elect),
 		NODE_TEST(only_its_own_statement_refuses_a_member),
 		NODE_TEST(a_peer_that_returns_and_states_no_version_gets_a_snapshot_after_an_election_timeout),
 		NODE_TEST(a_flushing_minority_postpones_the_election_only_after_three_timeouts),
