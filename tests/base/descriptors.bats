@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # shellcheck disable=SC2154  # eventually.bash sets patience
 # No tool changes the O_NONBLOCK flag of an inherited socket, pipe, FIFO or terminal, and each works with either value.
-# bats file_tags=tool:base,tier:rest,sanitized-only
+# bats file_tags=tool:base,tier:rest,sanitized-long
 # inputs: hashring kv kv-redis kvload lincheck netfault paxos-node raft-node spacetime
 # inputs: tests/base/descriptor_cases.py tests/base/streams.py
 

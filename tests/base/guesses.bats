@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # An option or a command that a user guesses gets a pointer to the right form, and no wrong advice.
-# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:netfault,tool:kvload,tool:kv,tool:kv-redis,tier:quick,sanitized-only
+# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:netfault,tool:kvload,tool:kv,tool:kv-redis,tier:quick,sanitized-long
 # inputs: hashring kv kv-redis kvload netfault paxos-node raft-node simtime
 
 bats_require_minimum_version 1.5.0

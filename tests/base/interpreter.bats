@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A script that exists but cannot run: each tool that starts programs names the cause.
-# bats file_tags=tool:netfault,tool:simtime,tool:kv,tool:kvload,tool:lincheck,tool:raft-node,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tool:simtime,tool:kv,tool:kvload,tool:lincheck,tool:raft-node,tier:quick,sanitized-long
 # inputs: kv kvload lincheck netfault raft-node simtime spacetime
 
 bats_require_minimum_version 1.5.0

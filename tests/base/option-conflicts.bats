@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # An option without effect causes a warning and changes nothing else.  Only a command that cannot work is refused.
-# bats file_tags=tool:hashring,tool:netfault,tool:kvload,tool:kv,tier:quick,sanitized-only
+# bats file_tags=tool:hashring,tool:netfault,tool:kvload,tool:kv,tier:quick,sanitized-long
 # inputs: hashring kv kvload lincheck netfault raft-node
 
 bats_require_minimum_version 1.5.0

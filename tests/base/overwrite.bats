@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # No tool empties or replaces a file that its command has yet to read.
-# bats file_tags=tool:hashring,tool:kv,tool:kvload,tool:netfault,tool:raft-node,tier:quick,sanitized-only
+# bats file_tags=tool:hashring,tool:kv,tool:kvload,tool:netfault,tool:raft-node,tier:quick,sanitized-long
 # inputs: hashring kv kvload lincheck netfault raft-node spacetime
 # shellcheck disable=SC2154,SC2094,SC2016 # `run` sets the variables, and the commands name one file twice on purpose
 

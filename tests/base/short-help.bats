@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # -h is one screen, and its three examples work as printed.
-# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:kv,tool:kv-redis,tool:netfault,tool:simtime,tool:kvload,tool:lincheck,tool:spacetime,tool:faultline,tier:rest,sanitized-only
+# bats file_tags=tool:hashring,tool:raft-node,tool:paxos-node,tool:kv,tool:kv-redis,tool:netfault,tool:simtime,tool:kvload,tool:lincheck,tool:spacetime,tool:faultline,tier:rest,sanitized-long
 # inputs: build/bin build/share man/man1 man/man7
 # shellcheck disable=SC2154 # pasting.bash and `run` set the variables
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # No server blocks on its standard error in real time, and no run in virtual time loses a log line.
-# bats file_tags=tool:base,tier:rest
+# bats file_tags=tool:base,tier:rest,sanitized-long
 # inputs: faultline-certs faultline-host kv kv-redis netfault paxos-node raft-node simtime
 # inputs: tests/base/log_cases.py tests/base/streams.py
 

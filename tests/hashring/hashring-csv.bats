@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # hashring --csv, and the warning when -d or -k meets a quoted field.
 # shellcheck disable=SC2154 # `run` sets stderr, and hashring.bash sets many
-# bats file_tags=tool:hashring,tier:quick,sanitized-only
+# bats file_tags=tool:hashring,tier:quick,sanitized-long
 # inputs: hashring
 
 bats_require_minimum_version 1.5.0

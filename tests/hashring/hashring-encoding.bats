@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring --key-encoding: binary keys as hex, base64 or a uuid.
-# bats file_tags=tool:hashring,tier:quick
+# bats file_tags=tool:hashring,tier:quick,sanitized-long
 # inputs: hashring
 
 load ../lib/setup

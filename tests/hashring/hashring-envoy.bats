@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # hashring --like envoy-ring and envoy-maglev on Envoy's YAML and JSON.  The tables and points that are written out here are
 # the results that Envoy's own unit tests expect for the same hosts.
-# bats file_tags=tool:hashring,tier:rest,sanitized-only
+# bats file_tags=tool:hashring,tier:rest,sanitized-long
 # inputs: hashring
 
 # shellcheck disable=SC2016,SC2154 # jq programs have dollars; bats sets stderr

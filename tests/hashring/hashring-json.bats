@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # hashring --json-key and --json-set: keys in JSON lines, and owners written into them.
 # shellcheck disable=SC2154     # run sets stderr
-# bats file_tags=tool:hashring,tier:quick,sanitized-only
+# bats file_tags=tool:hashring,tier:quick,sanitized-long
 # inputs: hashring
 
 bats_require_minimum_version 1.5.0

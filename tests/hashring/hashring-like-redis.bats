@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring --like redis: the slot table of a running cluster. tests/hashring/hashring-like-peers.bats compares it with Redis.
-# bats file_tags=tool:hashring,tier:quick,sanitized-only
+# bats file_tags=tool:hashring,tier:quick,sanitized-long
 # inputs: hashring
 
 # shellcheck disable=SC2154 # bats sets stderr

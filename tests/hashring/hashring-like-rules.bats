@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # hashring --like haproxy and nginx: warnings about directives that change the owners, silence about the others, and
 # limits. tests/hashring/hashring-like-peers.bats checks the same tables of rules against the running programs.
-# bats file_tags=tool:hashring,tier:rest,sanitized-only
+# bats file_tags=tool:hashring,tier:rest,sanitized-long
 # inputs: hashring tests/fixtures/data/haproxy.rules tests/fixtures/data/nginx.rules
 
 # shellcheck disable=SC2016,SC2154 # configurations have dollars of their own; bats sets stderr

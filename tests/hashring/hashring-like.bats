@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring --like: nodes as other programs' configurations have them.  tests/hashring/hashring.bats asks those programs.
-# bats file_tags=tool:hashring,tier:quick,sanitized-only
+# bats file_tags=tool:hashring,tier:quick,sanitized-long
 # inputs: hashring tests/fixtures/data/haproxy.answers tests/tools/terminal
 
 # shellcheck disable=SC2016,SC2154 # configurations have dollars and quotes of their own; bats sets stderr

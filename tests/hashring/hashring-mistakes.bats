@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # hashring: valid commands and node names that were probably meant as something else get a warning with the remedy.
 # shellcheck disable=SC2154,SC2016 # `run` sets stderr; backquotes are Markdown
-# bats file_tags=tool:hashring,tier:quick,sanitized-only
+# bats file_tags=tool:hashring,tier:quick,sanitized-long
 # inputs: hashring
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # hashring --requests: clients' requests go to the owner of their keys, and no line of a client ends the stream.
-# bats file_tags=tool:hashring,tier:rest,sanitized-only
+# bats file_tags=tool:hashring,tier:rest,sanitized-long
 # inputs: hashring
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis: direct rounds of plain SETs or GETs, brief replies, and the read `mget`.
-# bats file_tags=tool:kv-redis,tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:kv-redis,tool:raft-node,tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE hashring kv kv-redis netfault tests/kv-redis/rig
 
 load kv-redis.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis: KEYS, SCAN, DBSIZE and FLUSHDB, the databases, and the keys that it shares with kv.
-# bats file_tags=tool:kv-redis,tier:quick,sanitized-only
+# bats file_tags=tool:kv-redis,tier:quick,sanitized-long
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis as a process: standard input and output, listeners, exit statuses and signals.
-# bats file_tags=tool:kv-redis,tier:quick
+# bats file_tags=tool:kv-redis,tier:quick,sanitized-long
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 # shellcheck disable=SC2154 # run sets stderr
 

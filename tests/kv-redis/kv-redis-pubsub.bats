@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis: pub/sub, and INFO, whose requests no round waits for.
-# bats file_tags=tool:kv-redis,tier:rest
+# bats file_tags=tool:kv-redis,tier:rest,sanitized-long
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis while it is idle, collects many keys, or contends with other clients.
-# bats file_tags=tool:kv-redis,tier:quick,sanitized-only
+# bats file_tags=tool:kv-redis,tier:quick,sanitized-long
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv-redis: the commands on strings and counters, with their exact replies.
-# bats file_tags=tool:kv-redis,tier:quick,sanitized-only
+# bats file_tags=tool:kv-redis,tier:quick,sanitized-long
 # inputs: kv kv-redis netfault raft-node tests/kv-redis/rig
 
 load kv-redis.bash

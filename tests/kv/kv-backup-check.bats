@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv backup --check verifies a backup without a cluster, and passes only what --restore accepts.
-# bats file_tags=tool:kv,tier:rest,each-protocol,sanitized-only
+# bats file_tags=tool:kv,tier:rest,each-protocol,sanitized-long
 # inputs: kv netfault paxos-node raft-node
 
 # shellcheck disable=SC2154     # bats sets stderr

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv backup: FILE is whole or is not there, whatever the server does.  kv-fake is the server.
-# bats file_tags=tool:kv,tier:quick
+# bats file_tags=tool:kv,tier:quick,sanitized-long
 # inputs: kv netfault raft-node tests/kv/kv-fake tests/tools/terminal
 
 # shellcheck disable=SC2030,SC2031,SC2154     # bats sets and uses them

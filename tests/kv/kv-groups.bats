@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # kv through a ring whose keys move between two groups.  NODE names the tool that the nodes are.
 # shellcheck disable=SC2154 # run sets stderr
-# bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE hashring kv netfault
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # kv import: many keys at once, whatever happens meanwhile.  NODE names the tool that the nodes are.
 # shellcheck disable=SC2154 # run sets stderr
-# bats file_tags=tool:kv,tier:rest,sanitized-only
+# bats file_tags=tool:kv,tier:rest,sanitized-long
 # inputs: kv netfault raft-node
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # kv watch --initial: the current keys, and then their changes.  NODE names the tool that the nodes are.
 # shellcheck disable=SC2154,SC2016 # run sets stderr, cluster_wait_leader the leader; sh expands the quoted commands
-# bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# bats file_tags=tool:kv,tool:paxos-node,tool:raft-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE kv netfault cmd/faultline/bats man/man1/kv.1
 
 bats_require_minimum_version 1.5.0

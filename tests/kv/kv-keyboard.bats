@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv for people at a keyboard: what TAB offers, what it says to a slip, and that a dead address is no reason to wait.
-# bats file_tags=tool:kv,tier:quick
+# bats file_tags=tool:kv,tier:quick,sanitized-long
 # inputs: kv netfault raft-node tests/kv/kv-fake tests/tools/terminal
 
 load keyboard.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv lock, elect, leader, lease, keep, release: against a cluster of real nodes, and kv-fake.
-# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE kv netfault tests/kv/kv-fake tests/tools/terminal
 
 # shellcheck disable=SC2030,SC2031,SC2154       # each test is a subshell; run sets stderr

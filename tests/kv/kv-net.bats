@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv net: faults by hand: against kv-fake, which shows what is sent, and against netfault itself.
-# bats file_tags=tool:kv,tier:quick,sanitized-only
+# bats file_tags=tool:kv,tier:quick,sanitized-long
 # inputs: kv netfault raft-node tests/kv/kv-fake
 
 bats_require_minimum_version 1.5.0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What users write stays text: kv sends it as one value in one line, and a terminal is not steered by it.  kv-fake is the
 # server, which shows what is sent.
-# bats file_tags=tool:kv,tier:quick,sanitized-only
+# bats file_tags=tool:kv,tier:quick,sanitized-long
 # inputs: kv tests/kv/kv-fake tests/tools/terminal
 
 bats_require_minimum_version 1.5.0

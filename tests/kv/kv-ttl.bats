@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kv put --ttl, and timers in kv txn, against one node.  node-expiry.bats checks when keys expire.
-# bats file_tags=tool:kv,tier:quick,sanitized-only
+# bats file_tags=tool:kv,tier:quick,sanitized-long
 # inputs: kv netfault raft-node tests/node/node.bash
 
 load ../node/node.bash

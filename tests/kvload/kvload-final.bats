@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload --exec: the final reads reach the replica of every client.
-# bats file_tags=tool:kvload,tier:rest,sanitized-only
+# bats file_tags=tool:kvload,tier:rest,sanitized-long
 # inputs: kvload lincheck simtime
 
 # shellcheck disable=SC2016 # adapters expand their own variables

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload --history and --plot in real time: what is written, and what becomes of it when things go wrong.
-# bats file_tags=tool:kvload,tool:lincheck,tool:raft-node,tier:rest,sanitized-only
+# bats file_tags=tool:kvload,tool:lincheck,tool:raft-node,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault raft-node tests/fixtures/nodes/echo.c tests/kv/kv-fake tests/netfault/netfault.bash
 # inputs: tests/tools/terminal
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload --exec: ordered streams and operator actions.
-# bats file_tags=tool:kvload,tier:rest
+# bats file_tags=tool:kvload,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault simtime spacetime
 
 # shellcheck disable=SC2016 # adapters expand their own variables

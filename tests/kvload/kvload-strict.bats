@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload in a strict run: final reads at every node, and then probes.
-# bats file_tags=tool:kvload,tier:rest,sanitized-only
+# bats file_tags=tool:kvload,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault raft-node simtime
 
 # shellcheck disable=SC2016 # adapters and jq expand their own variables

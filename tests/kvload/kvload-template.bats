@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The template of an adapter, and the adapters of the recipes: only a request that may have been sent is unknown.
-# bats file_tags=tool:kvload,tier:rest,sanitized-only
+# bats file_tags=tool:kvload,tier:rest,sanitized-long
 # inputs: kvload netfault simtime cmd/faultline/examples
 
 load ../lib/setup

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # kvload: what it asks, what it counts, and how it fails.
-# bats file_tags=tool:kvload,tier:quick,sanitized-only
+# bats file_tags=tool:kvload,tier:quick,sanitized-long
 # inputs: kvload netfault raft-node simtime tests/fixtures/nodes/echo.c tests/netfault/netfault.bash tests/tools/terminal
 
 load ../netfault/netfault

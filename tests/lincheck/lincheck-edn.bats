@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck: the equality of EDN values, and the forms that Clojure's printer writes.
-# bats file_tags=tool:lincheck,tier:quick,sanitized-only
+# bats file_tags=tool:lincheck,tier:quick,sanitized-long
 # inputs: lincheck
 
 bats_require_minimum_version 1.5.0

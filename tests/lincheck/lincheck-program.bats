@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # lincheck --model COMMAND: the examples of the manual, what is asked, and programs that fail.
 # shellcheck disable=SC2154 # `run --separate-stderr` sets stderr
-# bats file_tags=tool:lincheck,tier:quick,sanitized-only
+# bats file_tags=tool:lincheck,tier:quick,sanitized-long
 # inputs: lincheck man/man7/faultline-models.7 tests/fixtures/models
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # lincheck: verdicts, what is said of them, what is refused, and what there may be too little of.
-# bats file_tags=tool:lincheck,tier:quick
+# bats file_tags=tool:lincheck,tier:quick,sanitized-long
 # inputs: lincheck tests/lincheck/certificate tests/lincheck/histories tests/tools/terminal
 
 bats_require_minimum_version 1.5.0

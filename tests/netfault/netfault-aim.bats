@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: the nemesis aims at file calls, and a search finds, shrinks and reports the planted bugs.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-only
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault simtime spacetime tests/fixtures/crash-points/store.py tests/fixtures/nodes/echo.c
 
 load netfault

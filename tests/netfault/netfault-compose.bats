@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Nodes that are joined by what there is: sockets, multicast, FIFOs; and nodes written for Maelstrom.
-# bats file_tags=tool:netfault,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 # inputs: kv netfault raft-node tests/fixtures/nodes/broadcast.py tests/fixtures/nodes/echo.c
 
 load compose.bash

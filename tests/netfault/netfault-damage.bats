@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: damaged files, from a plan and from the nemesis.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tier:rest,sanitized-only
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: netfault simtime spacetime
 
 load search

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A fault that can have no effect, or whose time lacks a unit, is applied with a warning.
-# bats file_tags=tool:netfault,tool:kv,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tool:kv,tier:quick,sanitized-long
 # inputs: kv kvload netfault raft-node tests/fixtures/nodes/echo.c
 # shellcheck disable=SC2154 # `run` sets stderr
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault with no nodes: one direction of a faulty wire.
-# bats file_tags=tool:netfault,tier:rest,sanitized-only
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: netfault tests/fixtures/nodes/echo.c
 
 load netfault

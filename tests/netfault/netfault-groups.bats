@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault: a group of nodes as a destination (--group), elsewhere and here.
-# bats file_tags=tool:netfault,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 # inputs: kv netfault raft-node tests/fixtures/nodes/echo.c
 
 # shellcheck disable=SC2016,SC2030,SC2031,SC2034,SC2154  # perl has dollars of its own; netfault.bash sets and uses the rest

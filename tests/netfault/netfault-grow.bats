@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A running netfault starts further nodes, and -n takes names.
-# bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE kv netfault spacetime tests/fixtures/nodes/echo.c
 # shellcheck disable=SC2030,SC2031,SC2154 # each test has its own variables; netfault.bash sets keeper, node, pid and patience
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --hosts: a kill closes each connection as Linux does, with FIN or with RST.
 # shellcheck disable=SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
 # inputs: netfault simtime tests/fixtures/kill/peers.py tests/fixtures/nodes/echo.c
 
 load netfault

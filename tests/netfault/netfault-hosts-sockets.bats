@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --hosts: ss, netstat, lsof and fuser show a host's own sockets.  tests/simtime/linux compares the lists with Linux.
-# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-only
+# bats file_tags=tool:netfault,tool:simtime,tier:rest,sanitized-long
 # inputs: netfault simtime
 
 load netfault

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault as a hub: who is a node, names, faults and access.  Shell code plays the nodes; hub-stores.bats has real ones.
-# bats file_tags=tool:netfault,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 # inputs: kv netfault tests/fixtures/nodes/echo.c
 # shellcheck disable=SC2030,SC2031,SC2154 # each test has its own variables; netfault.bash sets port, heard and patience
 

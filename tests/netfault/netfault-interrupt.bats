@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --seeds: a search or a shrinking that is cut short reports how far it has come.
-# bats file_tags=tool:netfault,tier:rest,sanitized-only
+# bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: lincheck netfault raft-node spacetime tests/fixtures/nodes/echo.c
 
 # shellcheck disable=SC2016     # the judges' shells expand their dollars

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --lose-unsynced: the trace and the report name the files that a power failure has damaged.
 # shellcheck disable=SC2016
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
 # inputs: netfault simtime spacetime tests/fixtures/nodes/echo.c
 
 load netfault

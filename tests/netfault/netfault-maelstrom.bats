@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # netfault --maelstrom: programs written for Maelstrom are treated as it treats them.  Their workloads: netfault-glomers.bats.
 # shellcheck disable=SC2154     # run sets stderr, hear what was heard
-# bats file_tags=tool:netfault,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 # inputs: netfault raft-node simtime spacetime tests/fixtures/nodes/echo.c
 
 load netfault.bash

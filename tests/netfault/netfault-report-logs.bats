@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The report of a search: the logs in index.html, the number of lost writes, and the rows of transactions.
-# bats file_tags=tool:netfault,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 # inputs: lincheck netfault simtime spacetime tests/fixtures/nodes/echo.c
 
 # shellcheck disable=SC2016 # the nodes' shells expand their dollars

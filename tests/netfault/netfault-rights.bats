@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --rights: each named socket has the rights of one client.
-# bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:netfault,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv kvload netfault man/man7/faultline-protocol.7 man/man7/faultline-admin.7 tests/netfault/rights-requests.txt
 # shellcheck disable=SC2016,SC2154  # child shells expand their variables; setup.bash sets top and patience
 

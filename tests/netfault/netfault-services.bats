@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Maelstrom's services in netfault: how strong their histories are, who reaches them, and which faults do.
-# bats file_tags=tool:netfault,tier:quick
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 # inputs: kv kvload lincheck netfault raft-node tests/fixtures/nodes/echo.c tests/kvload/kvload.bash
 # shellcheck disable=SC2094,SC2154 # `idle` is a type and a file; tests/lib sets `patience`
 

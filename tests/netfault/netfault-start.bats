@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # --start sets the date of virtual clocks, and everything that reproduces a run records that date.
 # shellcheck disable=SC2016,SC2154
-# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tool:simtime,tier:quick,sanitized-long
 # inputs: lincheck netfault raft-node simtime spacetime tests/fixtures/nodes/echo.c
 
 load netfault

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --check-plan: what is a plan, and what a line is told that is none.
-# bats file_tags=tool:netfault,tier:quick,sanitized-only
+# bats file_tags=tool:netfault,tier:quick,sanitized-long
 # inputs: kv netfault
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Clusters on small volumes, which their own data or another program fills.  NODE names the tool that the nodes are.
-# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE kv netfault tests/fixtures/kill/fault.c
 
 load volumes.bash

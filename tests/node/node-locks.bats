@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Leases and locks through the protocol, by each node: what the time of a lease is, whoever leads, and that nobody ends one early.
 # In virtual time, where minutes pass in a moment and every moment is exact.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE netfault
 
 # shellcheck disable=SC2154       # node.bash sets them

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # --machine: a command that crashes the program is skipped on all nodes, unless a client may have its reply.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE netfault tests/fixtures/machines
 
 bats_require_minimum_version 1.5.0

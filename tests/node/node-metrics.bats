@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The file of --metrics: its mode, its HELP texts, and its values while the node is idle, leaderless, slow or deposed.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE kv netfault tests/fixtures/kill/fault.c tests/tools/exposition
 
 # shellcheck disable=SC2030,SC2031,SC2034,SC2154     # node.bash and bats set them

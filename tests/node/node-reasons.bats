@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Error replies name their cause in the field `reason`.  The suites on disks, memory, upgrades and starts check the other reasons.
 # shellcheck disable=SC2016 # the variables are those of jq
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE netfault paxos-node raft-node lib/base/json/reason.c man/man7/faultline-protocol.7
 
 bats_require_minimum_version 1.5.0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Requests that a node queues a second time, behind newer ones, keep their deadline and their order.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE netfault
 
 load node.bash

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # What clients ask of a node and what they are answered: reads, writes, lists, transactions, watches, status; keys and
 # values of every kind.
-# bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol
+# bats file_tags=tool:paxos-node,tool:raft-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE netfault
 
 load node.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # --restore from a pipe: process substitution, FIFOs, bad streams, restarts, and several nodes.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE kv netfault
 
 # shellcheck disable=SC2030,SC2031,SC2034,SC2154     # node.bash and bats set them

@@ -1,11 +1,12 @@
 #!/usr/bin/env bats
 # The registers of paxos-node in a backup: those that a quorum decided, whether the node that is asked knows them or not.
-# bats file_tags=tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE kv netfault raft-node
 
 # shellcheck disable=SC2030,SC2031,SC2154     # anew.bash and bats set them
 load anew.bash
 
+# bats test_tags=long
 @test "a node that slept through it has every register in its backup, and the new cluster goes on with them" {
 	cluster old "n1 n2 n3"
 	eventually status_of old n3 .votes

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # paxos-node: changes of the members that meet in the log.  One that was made from another configuration than the one in force
 # where it is chosen does nothing; who asked for it need not know.
-# bats file_tags=tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE
 
 # shellcheck disable=SC2154      # scene_options is set in paxos.bash

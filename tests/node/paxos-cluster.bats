@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # paxos-node: quorums of other sizes, grids, and roles, in clusters of one to five real processes.
-# bats file_tags=tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE faultline kv netfault
 
 NODE=${NODE:-paxos-node}

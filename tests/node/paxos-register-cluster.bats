@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # paxos-node: registers in clusters of real processes: change by change at any node, without a leader, through crashes, and by kv.
-# bats file_tags=tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE faultline kv netfault
 
 NODE=${NODE:-paxos-node}

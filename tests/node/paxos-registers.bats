@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # paxos-node: what registers cost of the log.
-# bats file_tags=tool:paxos-node,tier:quick,each-protocol
+# bats file_tags=tool:paxos-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE netfault simtime tests/fixtures/kill/fault.c
 
 # shellcheck disable=SC2154     # set by node.bash

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # raft-node: a member whose directory is gone does not vote in what it may have voted in.  It says so, and is let in anew by a leader
 # that the others can have; until then nothing that was acknowledged is lost.
-# bats file_tags=tool:raft-node,tier:quick,each-protocol
+# bats file_tags=tool:raft-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE faultline kv netfault
 
 # shellcheck disable=SC2154     # what store.bash sets

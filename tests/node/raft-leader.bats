@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # raft-node leads, against followers played by hand, line by line: replication, reads, membership, transfer, snapshots;
 # and what no honest peer says.  Figures 2 and 13 of the extended paper, 3.10 and 6.4 of the dissertation.
-# bats file_tags=tool:raft-node,tier:quick,each-protocol
+# bats file_tags=tool:raft-node,tier:quick,each-protocol,sanitized-long
 # inputs: $NODE
 
 load node.bash

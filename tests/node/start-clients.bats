@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # After a wrong start, kvload and the kv commands with a long default timeout name the cause as early as the other commands.
-# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tool:kvload,tier:rest,each-protocol
+# bats file_tags=tool:raft-node,tool:paxos-node,tool:kv,tool:kvload,tier:rest,each-protocol,sanitized-long
 # inputs: raft-node paxos-node netfault kv kvload simtime
 
 load ../lib/setup

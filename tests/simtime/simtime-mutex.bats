@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # simtime: a thread that polls a variable under a mutex yields at the same point in each run.
-# bats file_tags=tool:simtime,tier:quick
+# bats file_tags=tool:simtime,tier:quick,sanitized-long
 # inputs: netfault simtime
 
 bats_require_minimum_version 1.5.0

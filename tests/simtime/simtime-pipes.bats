@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # simtime: what threads wait for outside of themselves: pipes, sockets, locks, events, input, and what is no part of the run.
-# bats file_tags=tool:simtime,tier:quick
+# bats file_tags=tool:simtime,tier:quick,sanitized-long
 # inputs: simtime tests/fixtures/nodes/waits.py tests/simtime/linux
 
 # shellcheck disable=SC2016,SC2030,SC2031,SC2154

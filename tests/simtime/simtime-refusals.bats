@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A program that dies or hangs after a call that simtime has refused gets a hint that names the call.
 # shellcheck disable=SC2154     # run sets stderr
-# bats file_tags=tool:simtime,tool:netfault,tier:quick
+# bats file_tags=tool:simtime,tool:netfault,tier:quick,sanitized-long
 # inputs: netfault simtime spacetime
 
 bats_require_minimum_version 1.5.0

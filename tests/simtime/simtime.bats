@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # simtime: processes, signals, locks and timers in virtual time, and what simtime says itself.
-# bats file_tags=tool:simtime,tier:quick
+# bats file_tags=tool:simtime,tier:quick,sanitized-long
 # inputs: simtime tests/fixtures/nodes/processes.c tests/fixtures/nodes/processes.out
 
 # shellcheck disable=SC2154 # run sets stderr

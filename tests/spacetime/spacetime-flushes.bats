@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Flushes and crash points in the diagram, the text, the player and netfault's report.
-# bats file_tags=tool:spacetime,tier:rest,sanitized-only
+# bats file_tags=tool:spacetime,tier:rest,sanitized-long
 # inputs: netfault simtime spacetime
 
 load ../lib/setup

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The player labels the proposers and acceptors of a register, and explains why an election starts.
-# bats file_tags=tool:spacetime,tier:rest,sanitized-only
+# bats file_tags=tool:spacetime,tier:rest,sanitized-long
 # inputs: netfault paxos-node raft-node spacetime
 
 load ../lib/setup
