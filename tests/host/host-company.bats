@@ -207,11 +207,13 @@ renew_with() {
 	renew_with 1 clients-ca team
 }
 
+# bats test_tags=long
 @test "a revoked intermediate stays revoked when a renewal puts it in the place of its root" {
 	revoke_intermediate root
 	renew_with 1 clients-ca team
 }
 
+# bats test_tags=long
 @test "a revoked intermediate stays revoked when it is added some renewals after its root has left" {
 	revoke_intermediate root
 	renew_with 1 team
@@ -509,6 +511,7 @@ der_entry() {
 	assert_equal "$(<replaced)" mine
 }
 
+# bats test_tags=long
 @test "a running connect applies a renewal, keeps usable files and revocations, and reports no unreachable host" {
 	make_company n1
 	add_client shop clients-ca /CN=shop

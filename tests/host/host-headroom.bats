@@ -185,10 +185,12 @@ runs_requests() {
 	python3 -B "$BATS_TEST_DIRNAME/headroom_cases.py" slow_requests "$(address_of n1)" "$http_port"
 }
 
+# bats test_tags=long
 @test "a larger memory limit allows more HTTP requests" {
 	runs_requests 1024 64
 }
 
+# bats test_tags=long
 @test "a large memory limit allows as many HTTP requests as none" {
 	runs_requests 8192 500
 }
@@ -240,6 +242,7 @@ runs_requests() {
 	grep -q 'closing connections that become active, .* near its memory limit' n1.log
 }
 
+# bats test_tags=long
 @test "with exhausted memory, an unfinished TLS record in a crowd closes its connection" {
 	start_limited
 	python3 -B "$BATS_TEST_DIRNAME/headroom_cases.py" unfinished_records "$(address_of n1)" "$clients_port" "$redis_port"
@@ -253,6 +256,7 @@ runs_requests() {
 	shows n1 /readyz 'cannot serve'
 }
 
+# bats test_tags=long
 @test "with exhausted memory, a small limit assures smaller buffers" {
 	limit=$((64 << 20)) redis_case small_limit_buffers
 }

@@ -67,6 +67,7 @@ loses_no_write() {
 	jq -es 'map(select(.type == "ok")) | map(select(.f == "add").value) - last(.[] | select(.f == "read")).value == []' history
 }
 
+# bats test_tags=long
 @test "hosts-kv-redis loses no write under partitions" {
 	loses_no_write raft-node 1
 }

@@ -65,6 +65,7 @@ statuses() {
 	lincheck history
 }
 
+# bats test_tags=long
 @test "a list gets at most 32 appends, and the final reads cover every list" {
 	load_with './store none' --stay --keys 2 --ops 120
 	assert_equal "$(jq -s '[.[].value[] | select(.[0] == "r") | .[2] | length] | max' history)" 32

@@ -291,6 +291,7 @@ account() {
 	assert_line --regexp '^  coverage .* after 1 fault; .* each node served'
 }
 
+# bats test_tags=long
 @test "a system that does not recover is shrunk to its fault, and the command passes after the fix" {
 	printf '{"at":"%s","type":"%s","node":"%s","for":"100ms"}\n' 0s kill n2 300ms pause n1 600ms kill n2 900ms isolate n1 >plan
 	run -1 netfault --strict --virtual --seeds 1 --shrink 1h --plan plan -n 2 --judge 'lincheck history' --client \

@@ -25,6 +25,7 @@ assert_commands_follow_the_fix() {
 	assert_line --regexp '^[0-9]{2} seeds, none fails'
 }
 
+# bats test_tags=long
 @test "the printed commands pass with a fixed server, whose client and judge need the whole run" {
 	stale_lock
 	failing_search --hosts -n 1 --nemesis kill --every 1s --calm 4s --until 30s --seeds 1-3 \

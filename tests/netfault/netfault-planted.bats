@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # netfault --strict: planted bugs that a checker of safety alone can miss, each with its correct twin.
-# With --strict the bug fails and the twin passes.  Without it, the bug causes a warning.
+# With --strict the bug fails and the twin passes.  Without it, the bug causes a warning, which only the long tier checks.
 # shellcheck disable=SC2154
 # bats file_tags=tool:netfault,tier:rest,sanitized-long
 # inputs: kvload lincheck netfault simtime spacetime tests/fixtures/nodes/planted.py
@@ -45,6 +45,7 @@ hosts() {
 broken() {
 	run -1 "$1" "$2" --strict
 	assert_output --regexp "$3"
+	((!CHECK_QUICK)) || return 0
 	run -0 "$1" "$2"
 	assert_output --regexp "${4:-${3#--strict: }}"
 	refute_output --partial 'no gaps'

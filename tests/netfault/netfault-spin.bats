@@ -134,6 +134,7 @@ waker() {
 	done
 }
 
+# bats test_tags=long
 @test "the verdict has the virtual time, also for a child process, a flood of output, or --lockstep" {
 	export FAULTLINE_COMPUTE_MS=200
 	for loop in 'while :; do :; done' '(while :; do :; done); true' 'while :; do /bin/true; done' yes; do

@@ -22,6 +22,7 @@ load ../lib/setup
 	done
 }
 
+# bats test_tags=long
 @test "hosts-nats passes without faults" {
 	run -0 "$top/cmd/faultline/examples/hosts-nats" nats-server --seed 1 --calm 0s
 	assert_line --regexp '^ordered: [0-9]{3}'

@@ -65,6 +65,7 @@ repeats() {
 	repeats hosts-redis crash
 }
 
+# bats test_tags=long
 @test "hosts-sentinel: runs of one seed have identical traces" {
 	repeats hosts-sentinel partition
 }

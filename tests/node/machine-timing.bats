@@ -138,6 +138,7 @@ with_machines() {
 	assert_line "2 2"
 }
 
+# bats test_tags=long
 @test "a node that was stopped for longer than the limit does not blame its program, and catches up from a snapshot" {
 	applies 1000 '{"from":"ann","to":"bob","amount":1}' | split -l 100 - batch.
 	with_machines <<-'END'

@@ -111,6 +111,7 @@ status_is() {
 	refute_output --partial unknown
 }
 
+# bats test_tags=long
 @test "many concurrent writes do not overshoot the budget" {
 	start_with 16M 16M 16M
 	for key in $(seq 0 2000 400000); do
@@ -123,6 +124,7 @@ status_is() {
 	status_is n2 '.memory_used_bytes / .memory_budget_bytes < 1.06' true
 }
 
+# bats test_tags=long
 @test "a follower refuses long writes that its link to a full leader cannot hold, and still forwards short ones" {
 	simulated <<-'.'
 		start_with 16M 16M 16M
@@ -188,6 +190,7 @@ status_is() {
 	.
 }
 
+# bats test_tags=long
 @test "a leader with a large budget refuses growth before its followers exceed theirs" {
 	simulated <<-'.'
 		start_with 1G 16M 16M
@@ -200,6 +203,7 @@ status_is() {
 	.
 }
 
+# bats test_tags=long
 @test "directories above the budget open, refuse growth, and accept deletes until they fit" {
 	start_with 64M 64M 64M
 	write 200
@@ -218,6 +222,7 @@ status_is() {
 	assert_no_exit
 }
 
+# bats test_tags=long
 @test "the stored replies of reads give way, and do not fill a store" {
 	start_with 16M 16M 16M
 	write 50

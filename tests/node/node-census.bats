@@ -54,6 +54,7 @@ add_joiner() {
 	finds_members 'n3 n4 n5 n6' n4,n5,n6
 }
 
+# bats test_tags=long
 @test "kv ignores nodes that have not joined yet" {
 	script <<<'seed 3'
 	add_joiner n4
@@ -93,6 +94,7 @@ add_joiner() {
 	assert_output ''
 }
 
+# bats test_tags=long
 @test "wait caught-up skips a removed node among its addresses, and explains a wait for that node" {
 	script <<-'.'
 		start -n n3="$NODE --data n3" --peer n1=unix:others --peer n2=unix:others

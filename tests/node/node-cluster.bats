@@ -92,6 +92,7 @@ steady=(--election-timeout 5s-6s --heartbeat 100ms)
 	assert_has n3 1 2
 }
 
+# bats test_tags=long
 @test "a follower that was cut off for long disturbs nobody when it is back" {
 	start 3 "${steady[@]}"
 	cluster_wait_leader n1 n2 n3

@@ -24,6 +24,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "equal priorities move no leadership" {
 	with_priorities --priority=3 --priority=3 --priority=3 <<-'END'
 		for node in n1 n2; do
@@ -52,6 +53,7 @@ load priority.bash
 	END
 }
 
+# bats test_tags=long
 @test "a manual transfer holds for a minute, also against a third node" {
 	with_priorities --priority=2 '' --priority=5 <<-'END'
 		leads_within 5 n3

@@ -114,6 +114,7 @@ assert_restores() {
 	stop_store
 }
 
+# bats test_tags=long
 @test "a backup and a salvage of version 6 pass the check, and can be restored" {
 	STORAGE=--data=data start_store 1
 	requests 1 1 '"type":"lease","lease":"kept","ttl":86400000' | exchange shop | grep -q lease_ok

@@ -46,6 +46,7 @@ with_wrong_replica() {
 	assert_equal "$(grep -c 'their states differ' log)" 2
 }
 
+# bats test_tags=long
 @test "kv scrub --to finds the difference at the leader and at the follower" {
 	for id in n1 n2; do
 		with_wrong_replica <<<"kv scrub --to $id >/dev/null; echo \$?; stop; rm -r n?"
@@ -189,6 +190,7 @@ with_wrong_replica() {
 	assert_output --regexp $'^n1: files intact; state not compared: .*\n4$'
 }
 
+# bats test_tags=long
 @test "a single node logs no entry for a comparison" {
 	script <<-'.'
 		start -n 1 -- $NODE --data {id} --election-timeout 10s-20s

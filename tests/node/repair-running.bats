@@ -46,6 +46,7 @@ repairs() {
 	repairs 'flip $dir/00000001.log \"log\"'
 }
 
+# bats test_tags=long
 @test "a flipped bit in the snapshot of every node is repaired" {
 	repairs 'flip $dir/*.snapshot k17'
 }
@@ -92,6 +93,7 @@ repairs_snapshots() {
 	repairs 'truncate -s 1000 $dir/*.log'
 }
 
+# bats test_tags=long
 @test "the deletion of every file is repaired" {
 	repairs 'rm $dir/*.log $dir/*.snapshot $dir/manifest'
 }

@@ -46,6 +46,7 @@ rejoins() {
 	assert [ ! -e n2/rejoining ]
 }
 
+# bats test_tags=long
 @test "damage to a segment that a requested snapshot covers is harmless" {
 	stopped_cluster
 	script <<-'.'
@@ -57,6 +58,7 @@ rejoins() {
 	refute_regex "$(cat log)" 'rejoin'
 }
 
+# bats test_tags=long
 @test "damage to entries that an automatic snapshot covers is harmless, in the same segment too" {
 	stopped_cluster --snapshot-every 4
 	script <<-'.'
@@ -111,6 +113,7 @@ rejoins() {
 	assert [ ! -e n2/damaged ]
 }
 
+# bats test_tags=long
 @test "a node rejoins a cluster that has neither a snapshot nor a membership change" {
 	stopped_cluster --snapshot-every 1T
 	rejoins 'flip n2/00000001.log k30'
@@ -121,6 +124,7 @@ rejoins() {
 	rejoins 'flip n2/*.snapshot k10'
 }
 
+# bats test_tags=long
 @test "a node with a damaged header rejoins, also with --id and --nodes" {
 	stopped_cluster
 	rejoins 'flip n2/00000002.log \"log\"' --id '{id}' --nodes n1,n2,n3
@@ -131,6 +135,7 @@ rejoins() {
 	rejoins 'rm n2/*.log'
 }
 
+# bats test_tags=long
 @test "a node that has lost its stored members keeps those of --nodes" {
 	stopped_cluster
 	rejoins 'rm n2/*.log' --id '{id}' --nodes n1,n2,n3
@@ -157,6 +162,7 @@ rejoins() {
 	assert_regex "$(cat log)" "node 'n2' ignores --restore"
 }
 
+# bats test_tags=long
 @test "the only initial member of a grown cluster rejoins" {
 	script <<-'.'
 		start --members n2 -n 3 -- $NODE --data {id}

@@ -52,6 +52,7 @@ returns() {
 	returns 'n3 n6 n7' n6
 }
 
+# bats test_tags=long
 @test "a voter returns after the cluster has grown from three to seven" {
 	miss_changes 'n1 n2 n3' '+n4 +n5 +n6 +n7'
 	returns 'n1 n2 n3 n4 n5 n6 n7' n1,n2,n4
@@ -79,6 +80,7 @@ returns() {
 	assert_output --partial precious
 }
 
+# bats test_tags=long
 @test "--nodes may name the current members, under netfault and on FIFOs" {
 	miss_changes 'n1 n2 n3' '+n4 +n5 -n1 -n2'
 	cp -r n3 outdated

@@ -41,6 +41,7 @@ grow() {
 	grow 1 3
 }
 
+# bats test_tags=long
 @test "a cluster of three grows to seven by the printed commands" {
 	grow 3 7
 }
@@ -235,6 +236,7 @@ grow() {
 	refute_founded
 }
 
+# bats test_tags=long
 @test "empty nodes found no cluster beside the data of a node whose own command is wrong" {
 	for command in "$NODE --hartbeat 1s --data 'old data'" "$NODE --dta=old/n1" "./missing --data $PWD/old/n1" "cd defaults && $NODE -x"; do
 		COMMAND=$command script <<-'.'
@@ -357,6 +359,7 @@ grow() {
 	assert_line --index 1 --regexp '^stored after 1[01] s$'
 }
 
+# bats test_tags=long
 @test "every kind of kv command waits by default until a postponed cluster starts" {
 	script <<-'.'
 		start --members n1 -n 1 -n n2="sleep 1000; $NODE" -- $NODE --data {id}

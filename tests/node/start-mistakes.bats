@@ -425,6 +425,7 @@ log_reports() {
 	log_reports 'unknown option "n2"'
 }
 
+# bats test_tags=long
 @test "socat: two nodes are at each other's addresses" {
 	script <<-'.'
 		socket_node n1 '--id n2 --nodes n1,n2,n3'

@@ -65,6 +65,7 @@ roll() {
 	roll 0.1.0 1 'n1 n2'
 }
 
+# bats test_tags=long
 @test "a cluster at store version 3" {
 	roll 0.3.0 3 'n1 n2 n3'
 }

@@ -171,6 +171,7 @@ with_packages() {
 	assert_ran
 }
 
+# bats test_tags=long
 @test "a failure under CACHE=no revokes the stored pass" {
 	unsteady_unit a
 	: >../fails
@@ -218,6 +219,7 @@ with_packages() {
 	assert_ran kv/new
 }
 
+# bats test_tags=long
 @test "a first run of some suites does not make the others suspect" {
 	passing_unit a
 	suite kv/b tool:kv,tier:rest
@@ -226,6 +228,7 @@ with_packages() {
 	assert_ran kv/b
 }
 
+# bats test_tags=long
 @test "entries expire after 14 days" {
 	passing_unit a
 	check

@@ -53,6 +53,7 @@ is_repeatable() {
 	is_repeatable all
 }
 
+# bats test_tags=long
 @test "so are nodes in Go, under all faults" {
 	netfault --virtual --twice --seed 6 --until 3s --nemesis all --every 1s --heal-after 300ms --trace trace -n 3 -- chat \
 		</dev/null 2>err || fail "$(cat err)"

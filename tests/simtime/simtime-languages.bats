@@ -58,6 +58,7 @@ chats() {
 	grep '^killed' one
 }
 
+# bats test_tags=long
 @test "ruby: threads, queues, sockets, children" {
 	needs ruby
 	shows 25 ruby "$nodes/show/show.rb"

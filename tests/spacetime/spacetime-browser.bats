@@ -35,6 +35,7 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert_equal "${lines[*]:4}" '4 1 2 t=1.1s n1 1 no-op 1 version 1 x=1 2 no-op 2 x=3 0'
 }
 
+# bats test_tags=long
 @test "the keyboard steps, jumps, changes the speed, plays and pauses" {
 	partition_run raft-node
 	play '' key=ArrowRight key=ArrowRight key=ArrowLeft text=#time key=PageDown text=#caption key=Shift+ArrowRight text=#caption \
@@ -141,6 +142,7 @@ first_row='text=#logs .table-row:first-of-type text'
 	assert [ "${lines[1]}" -lt 200 ]
 }
 
+# bats test_tags=long
 @test "the animation shows the overwritten entry at first, and its replacement at the end" {
 	partition_run raft-node
 	spacetime --animate --from 320ms --types '!heartbeats' trace >run.svg

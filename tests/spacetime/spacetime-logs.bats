@@ -56,6 +56,7 @@ compare_logs() {
 	compare_logs raft-node
 }
 
+# bats test_tags=long
 @test "paxos-node: the derived logs match the real ones under faults" {
 	compare_logs paxos-node
 }
