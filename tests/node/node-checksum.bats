@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The running checksum by which replicas compare their applied entries.  Each test is a script in virtual time.
-# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE kv kvload netfault simtime tests/node/edit-log
 
 load timing.bash

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Clusters on small volumes in virtual time, in which one node is slow or has no room.  NODE names the tool that the nodes are.
-# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE netfault
 
 # shellcheck disable=SC2016,SC2034     # links.bash uses launcher and node_options

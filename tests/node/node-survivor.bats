@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # What a node reports and serves after other nodes or its own disk are lost.  Each test is a script in virtual time.
-# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized
+# bats file_tags=tool:kv,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE kv netfault simtime
 
 # shellcheck disable=SC2154     # set by node.bash

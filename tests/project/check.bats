@@ -117,6 +117,15 @@ runs() {
 	assert_equal "$(san=address tool=hashring runs quick,rest)" 'sample hashring/zones'
 }
 
+@test "sanitizers defer a sanitized-long unit too" {
+	passing_unit a
+	passing_unit b
+	sed -i 's/tier:[a-z]*/&,sanitized-long/' tests/base/unit/a.c
+	assert_equal "$(tests/tools/suites quick,rest base/unit/{a,b} | grep -c ^base/unit/)" 2
+	assert_equal "$(SAN=address tests/tools/suites quick,rest base/unit/{a,b} | grep -o '^base/unit/.')" base/unit/b
+	assert_equal "$(SAN=address TOOL=base tests/tools/suites quick,rest base/unit/{a,b} | grep -c ^base/unit/)" 2
+}
+
 @test "only the long tier runs a test that has the tag long" {
 	suite kv/options tool:kv,tier:rest
 	printf '%s\n' '# bats test_tags=long' "@test 'search' { echo search >>'$log'; }" >>tests/kv/options.bats

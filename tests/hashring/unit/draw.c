@@ -1,4 +1,4 @@
-/* tags=tool:hashring,tier:rest */
+/* tags=tool:hashring,tier:rest,sanitized-long */
 /* cmd/hashring: the picture of a circle is a well-formed file, read back by a small checker of XML, whatever is in it. */
 #include "tests/hashring/unit/draw_rig.h"
 #include "tests/lib/sample.h"

@@ -1,4 +1,4 @@
-/* tags=tool:hashring,tier:rest */
+/* tags=tool:hashring,tier:rest,sanitized-long */
 /*
  * The numbered algorithms (anchor, jump, slots) through histories: random sequences of changed lists, and after each change
  * every key that has moved must have had a reason to.

@@ -1,4 +1,4 @@
-/* tags=tool:hashring,tier:rest */
+/* tags=tool:hashring,tier:rest,sanitized-long */
 /*
  * ring: one key has one owner, by whatever call it is asked for: alone, in a batch, as the first of several, or explained.
  * Every algorithm, over lists drawn from a seed; the keys are random, and those around points that several nodes have.

@@ -1,4 +1,4 @@
-/* tags=tool:hashring,tier:quick */
+/* tags=tool:hashring,tier:quick,sanitized-long */
 /* lib/core/ring/maglev: its table is that of the paper, by weights that of Envoy. */
 #include "lib/core/ring/maglev.h"
 #include "tests/hashring/unit/numbered_rig.h"

@@ -1,4 +1,4 @@
-/* tags=tool:hashring,tier:quick */
+/* tags=tool:hashring,tier:quick,sanitized-long */
 /* cmd/hashring/report/top against the counts of all keys, which it stands for. */
 #include "cmd/hashring/report/top.h"
 

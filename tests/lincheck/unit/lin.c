@@ -1,4 +1,4 @@
-/* tags=tool:lincheck,tier:quick */
+/* tags=tool:lincheck,tier:quick,sanitized-long */
 /* lib/core/lin: cases by hand; agreement with all orders, and its certificates checked; memory, steps. */
 #include "tests/lincheck/unit/lin_make.h"
 #include "tests/lincheck/unit/lin_rig.h"

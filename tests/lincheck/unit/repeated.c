@@ -1,4 +1,4 @@
-/* tags=tool:lincheck,tier:rest */
+/* tags=tool:lincheck,tier:rest,sanitized-long */
 /* cmd/lincheck/core/object/repeated: agreement with all orders of small random histories in which few values come again and again. */
 #include "tests/lincheck/unit/distinct_rig.h"
 

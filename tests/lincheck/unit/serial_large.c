@@ -1,4 +1,4 @@
-/* tags=tool:lincheck,tier:quick */
+/* tags=tool:lincheck,tier:quick,sanitized-long */
 /* cmd/lincheck/core/serial on long histories of many keys, clients and unknown outcomes: the order that it finds is run again. */
 #include "lib/core/kit/splitmix.h"
 #include "cmd/lincheck/core/serial/serial.h"

@@ -1,4 +1,4 @@
-/* tags=tool:lincheck,tier:rest */
+/* tags=tool:lincheck,tier:rest,sanitized-long */
 /* cmd/lincheck/core/serial beside all orders, on small random histories of every kind. */
 #include "tests/lincheck/unit/serial_draw.h"
 

@@ -1,4 +1,4 @@
-/* tags=tool:netfault,tier:quick */
+/* tags=tool:netfault,tier:quick,sanitized-long */
 /*
  * router: the fast path and the general path give every end the same bytes.
  *

@@ -1,4 +1,4 @@
-/* tags=tool:netfault,tool:simtime,tier:rest */
+/* tags=tool:netfault,tool:simtime,tier:rest,sanitized-long */
 /* lib/format/unsynced: what a crash leaves of data: of writes, of stdio, of mappings, of several processes. */
 #include "tests/netfault/unit/unsynced_rig.h"
 

@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* tags=tool:raft-node,tool:paxos-node,tier:quick,sanitized-long */
 /* lib/core/flow in scenarios: the speed and the delay on several links, faults, old peers, and the receiver's limits. */
 #include "lib/core/flow/labels.h"
 #include "tests/node/unit/flow_rig.h"

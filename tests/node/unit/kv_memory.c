@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* tags=tool:raft-node,tool:paxos-node,tier:quick,sanitized-long */
 /* The store's measurement of its memory, its limits, and the demand of a request. */
 #include "lib/base/clock.h"
 #include "lib/node/keys/demand.h"

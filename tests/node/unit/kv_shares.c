@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* tags=tool:raft-node,tool:paxos-node,tier:quick,sanitized-long */
 /* lib/node/keys: the clients' shares of the leases, the sessions and their replies in version 6. */
 #include "lib/core/kit/splitmix.h"
 #include "cmd/netfault/rights/scope.h"

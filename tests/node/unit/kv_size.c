@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:rest,slow */
+/* tags=tool:raft-node,tool:paxos-node,tier:rest,slow,sanitized-long */
 /*
  * lib/node/keys in bulk: how much memory a key takes, how long the longest operations take, and (printed, not judged)
  * what one costs.  A sanitizer has its own memory and pace: then only that all of it works is judged.

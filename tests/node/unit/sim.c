@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:rest */
+/* tags=tool:raft-node,tool:paxos-node,tier:rest,sanitized-long */
 /* inputs: tests/node/scenario/sim */
 /*
  * Unit tests of tests/node/sim: that a plan is a run, whatever way it is told; and of both protocols' cores in it, in virtual time: how

@@ -1,4 +1,4 @@
-/* tags=tool:raft-node,tool:paxos-node,tier:quick */
+/* tags=tool:raft-node,tool:paxos-node,tier:quick,sanitized-long */
 /*
  * lib/format/log when its process dies, the power or the disk fails, at any system call: nothing that was acknowledged is
  * lost, and a restart goes on.  The faults are those of tests/fixtures/kill/fault.c, compiled in.
