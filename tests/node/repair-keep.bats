@@ -229,6 +229,19 @@ mix_clusters() {
 	assert_equal "$(echo n3/before-rejoin*/*)" n3/before-rejoin/00000001.log
 }
 
+@test "a node deletes no copy of its old files, whatever the operator has named it" {
+	simulate 3s < <(writes 2000 1 early)
+	flip n3/00000001.log early
+	rejoins </dev/null
+	copies=(before-rejoin-KEEP before-rejoin.2 before-rejoin.20270109 damaged-evidence damaged.2)
+	for name in "${copies[@]}"; do cp -a n3/before-rejoin "n3/$name"; done
+	cp -a n3/before-rejoin elsewhere && ln -s ../elsewhere n3/damaged
+	touch -d '8 days ago' n3/*/rejoined
+	simulate 2s </dev/null
+	assert [ ! -e n3/before-rejoin ]
+	for name in "${copies[@]}" damaged; do assert [ -f "n3/$name/00000001.log" ]; done
+}
+
 @test "a lack of memory does not delete the files from before a rejoin" {
 	simulate 3s < <(writes 2000 1 early)
 	flip n3/00000001.log early

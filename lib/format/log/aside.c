@@ -61,7 +61,7 @@ static bool read_marker(int directory, const char *path, char name[static FOLDER
 	if (got < 1 || !record_whole(line, (size_t)got - 1))
 		return false;
 	line[got] = '\0';
-	return sscanf(line + RECORD_HEAD_BYTES, RECORD_BEGIN "%47[a-z0-9.]", name) == 1 && *name != '.';
+	return sscanf(line + RECORD_HEAD_BYTES, RECORD_BEGIN "%47[a-z0-9.-]", name) == 1 && *name != '.';
 }
 
 static bool has_file(const char *path, const char *name)
@@ -82,15 +82,16 @@ bool aside_is_marked(const char *path)
 	return has_file(path, ASIDE_MARKER) || aside_is_moving(path);
 }
 
-static int write_marker(struct folder *f, const char *name, struct store_report *report)
+/* Writes a file whose record names a subdirectory. */
+static int write_marker(struct folder *f, const char *file, const char *name, struct store_report *report)
 {
 	char json[MARKER_BYTES - RECORD_EXTRA_BYTES], line[MARKER_BYTES];
 	int len = snprintf(json, sizeof(json), RECORD_BEGIN "%s\"}", name), rc = 0;
 	const char *end = store_snapshot_line(line, json, (size_t)len);
-	int fd = folder_open(f, MOVING_MARKER, O_WRONLY | O_CREAT | O_TRUNC);
+	int fd = folder_open(f, file, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW);
 
 	if (fd < 0 || file_write(fd, line, (size_t)(end - line), 0) || folder_flush(f, fd) || folder_flush_names(f))
-		rc = folder_fail(f, "write", MOVING_MARKER, report);
+		rc = folder_fail(f, "write", file, report);
 	if (fd >= 0)
 		close(fd);
 	return rc;
@@ -261,7 +262,7 @@ static int begin_move(struct folder *f, char name[static FOLDER_NAME_BYTES_MAX],
 
 	if (make_subdirectory(f, name, report))
 		return STORE_ESYSTEM;
-	if (!write_marker(f, name, report))
+	if (!write_marker(f, MOVING_MARKER, name, report))
 		return 0;
 	if (!read_marker(f->fd, MOVING_MARKER, recorded))
 		(void)unlinkat(f->fd, name, AT_REMOVEDIR);
@@ -315,6 +316,9 @@ static int keep_subdirectory(struct folder *f, struct folder *sub, const char *n
 		return folder_fail(f, "move", ASIDE_MARKER, report);
 	if (find_unused_name(f, kept) || folder_rename(f, name, kept))
 		return folder_fail(f, "rename", name, report);
+	/* If this fails, the subdirectory is never deleted. */
+	if (strcmp(kept, ASIDE_KEPT) != 0 && !write_marker(sub, STAMP_NAME, kept, report))
+		(void)utimensat(sub->fd, STAMP_NAME, times, 0);
 	return 0;
 }
 
@@ -334,9 +338,27 @@ int aside_finish(struct folder *f, uint64_t now_s, struct store_report *report)
 	return rc;
 }
 
+/* True if the node has given the subdirectory this name.  Sets *since_s as in struct aside_files. */
+static bool has_own_name(const struct folder *f, const struct folder *sub, const char *name, int64_t *since_s)
+{
+	char recorded[FOLDER_NAME_BYTES_MAX];
+	struct stat stamp;
+
+	*since_s = ASIDE_UNFINISHED;
+	if (read_marker(f->fd, ASIDE_MARKER, recorded) && !strcmp(name, recorded))
+		return true;
+	if (fstatat(sub->fd, STAMP_NAME, &stamp, AT_SYMLINK_NOFOLLOW) || !S_ISREG(stamp.st_mode))
+		return false;
+	*since_s = stamp.st_mtime;
+	if (!read_marker(sub->fd, STAMP_NAME, recorded))
+		*recorded = '\0';
+	if (!strcmp(name, ASIDE_KEPT))
+		return strstr(recorded, ASIDE_KEPT ".") != recorded;
+	return !strcmp(name, recorded);
+}
+
 struct search {
 	struct folder *folder;
-	char current[FOLDER_NAME_BYTES_MAX];    /* the name in the marker, or "" */
 	struct aside_files *found;
 };
 
@@ -344,20 +366,19 @@ static void examine_subdirectory(void *ctx, const char *name)
 {
 	struct search *s = ctx;
 	struct aside_files *found = s->found;
-	bool is_current = !strcmp(name, s->current);
-	struct stat stamp = { .st_mtime = ASIDE_UNFINISHED };
 	struct store_report ignored;
 	struct folder sub;
 	uint64_t bytes = 0;
+	int64_t since_s;
 
-	if (strlen(name) >= FOLDER_NAME_BYTES_MAX || (strstr(name, MOVED_NAME) != name && strstr(name, ASIDE_KEPT) != name))
+	if (strstr(name, MOVED_NAME) != name && strstr(name, ASIDE_KEPT) != name)
 		return;
-	if (open_subdirectory(s->folder, name, &sub) && (is_current || !fstatat(sub.fd, STAMP_NAME, &stamp, 0))) {
+	if (open_subdirectory(s->folder, name, &sub) && has_own_name(s->folder, &sub, name, &since_s)) {
 		(void)visit_files(&sub, add_size, &bytes, &ignored);
 		found->bytes += bytes;
-		if ((bytes || !is_current) && (!*found->oldest || stamp.st_mtime < found->since_s)) {
+		if ((bytes || since_s != ASIDE_UNFINISHED) && (!*found->oldest || since_s < found->since_s)) {
 			snprintf(found->oldest, sizeof(found->oldest), "%s", name);
-			found->since_s = stamp.st_mtime;
+			found->since_s = since_s;
 		}
 	}
 	close_subdirectory(&sub);
@@ -367,8 +388,6 @@ void aside_find(struct folder *f, struct aside_files *found)
 {
 	struct search search = { .folder = f, .found = found };
 
-	if (!read_marker(f->fd, ASIDE_MARKER, search.current))
-		*search.current = '\0';
 	*found = (struct aside_files){};
 	if (folder_list(f, examine_subdirectory, &search))
 		*found = (struct aside_files){};

@@ -7,12 +7,14 @@
  *     3. The file is renamed to `rejoining`, the marker.
  *     4. Once the node is re-admitted, the marker moves into the subdirectory as `rejoined`, the stamp.  The subdirectory is
  *        renamed to `before-rejoin`, so that a salvage no longer reads it.  The stamp's modification time is that of this step.
+ *        If that name is taken, the new name has a number, and the stamp's record is replaced by one with that name.
  *
  * Nothing leaves the directory, so it may be a mount point.  An operator may create an empty marker in an empty directory.
  *
  * Invariants:
  * - Until step 4, a directory that lacks some of its files has one of the two markers.
- * - A subdirectory is deleted only if the marker names it or if it has a stamp.  Any other one may be the operator's.
+ * - A subdirectory is deleted only under the name that the node gave it: the marker or its stamp has that name, or it is
+ *   `before-rejoin` with a stamp of step 4.  Any other one is the operator's, even a copy or a renamed one.
  * - The caller starts step 1 only if the cluster has all that the files prove committed (lib/node/startup/damaged.h).  That also
  *   justifies each later deletion, whose time lib/node/startup/rejoin.h chooses.
  */

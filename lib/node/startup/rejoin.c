@@ -71,12 +71,17 @@ static void start_worker(struct node *node, void (*work)(void *), void (*done)(v
 	env_run_in_worker(&node->env, work, done, node);
 }
 
+/* The operator may have claimed the subdirectory since it was found. */
 static void delete_oldest(void *arg)
 {
 	struct node *node = arg;
 	struct rejoin *r = &node->rejoin;
+	struct aside_files now;
 
-	r->error = aside_delete(folder_of(node), r->old.oldest, &r->report);
+	aside_find(folder_of(node), &now);
+	r->error = 0;
+	if (!strcmp(now.oldest, r->old.oldest) && now.since_s == r->old.since_s)
+		r->error = aside_delete(folder_of(node), r->old.oldest, &r->report);
 	aside_find(folder_of(node), &r->old);
 }
 
