@@ -67,8 +67,11 @@ void store_close_file(struct store *s, int fd)
 
 int deletion_remove(struct store *s, const char *name)
 {
-	int fd = folder_open(&s->folder, name, O_RDONLY | O_NONBLOCK), rc;
+	int rc = origin_keep_foreign(s, name), fd;
 
+	if (rc)
+		return rc < 0 ? rc : 0;
+	fd = folder_open(&s->folder, name, O_RDONLY | O_NONBLOCK);
 	do
 		rc = folder_remove(&s->folder, name);
 	while (rc && space_make_room(s, STORE_BLOCK_BYTES));

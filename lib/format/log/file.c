@@ -38,6 +38,8 @@ int file_open(struct store *s, struct file *f, uint32_t segment, bool needed, st
 	assert(f->fd < 0);
 	store_segment_name(f->name, segment);
 	f->segment = segment;
+	if (s->replayed && origin_keep_foreign(s, f->name) < 0)
+		return folder_fail(&s->folder, "rename", f->name, report);
 	f->fd = folder_open(&s->folder, f->name, O_RDWR);
 	if (f->fd < 0 && errno == ENOENT) {
 		if (needed)

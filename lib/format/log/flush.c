@@ -59,7 +59,8 @@ int store_flush(struct store *s, struct store_report *report)
 	assert(s->flush_under_way && !s->failed);
 	s->failed = true;
 	for (; p < end; p++) {
-		verify_before_write(s);
+		if (verify_before_write(s, report))
+			return STORE_ESYSTEM;
 		if (p->segment != s->file.segment) {
 			close_full(s);
 			s->file = s->next;

@@ -26,6 +26,7 @@
 #include "lib/base/json/cursor.h"
 #include "lib/core/kit/splitmix.h"
 #include "lib/format/log/folder.h"
+#include "lib/format/log/origin.h"
 #include "lib/format/log/record.h"
 #include "lib/format/log/store.h"
 
@@ -52,6 +53,7 @@ enum {
 struct segment {
 	uint32_t number, end;           /* end: of its newest record, flushed or not */
 	int64_t changed_ns;             /* the file's ctime when verify.c last read it */
+	int64_t labelled_ns;            /* and when read.c last checked its label */
 	bool is_unread;                 /* the start did not need it; `end` is the size of its file */
 };
 
@@ -183,6 +185,7 @@ struct store {
 	struct manifest manifest;
 	struct manifest needs;          /* of the last store_snapshot_needs */
 	struct deletions deletions;
+	struct origins origins;
 	pthread_mutex_t manifest_lock, reserve_lock, needs_lock;
 	_Atomic uint64_t allocated, reserve;            /* as in struct store_space */
 	atomic_bool denied, no_spare;
@@ -294,7 +297,7 @@ void sum_note_load(struct store *, uint64_t index, uint64_t sum);
 void deletion_init(struct deletions *);
 /* Completes all deletions. */
 void deletion_release(struct store *);
-/* As folder_remove, but store_delete_step frees the blocks of a large file that loses its name. */
+/* As folder_remove, but store_delete_step frees the blocks of a large file that loses its name.  A foreign file is renamed. */
 int deletion_remove(struct store *, const char *name);
 /* Closes the segment, and truncates it to `keep` bytes, now or in store_delete_step.  A failure does no harm. */
 void deletion_trim(struct store *, struct file *, uint64_t keep);
@@ -322,7 +325,8 @@ static inline int64_t verify_changed_ns(const struct stat *st)
 }
 
 /* The thread that flushes is about to write after the tail. */
-void verify_before_write(struct store *);
+[[nodiscard]]
+int verify_before_write(struct store *, struct store_report *);
 /* The thread that flushes has written this piece. */
 void verify_remember(struct store *, const struct piece *, const char *bytes);
 

@@ -147,6 +147,11 @@ static int look_around(struct store *s, struct store_report *report)
 		if (rc)
 			return rc;
 	}
+	if (s->first_file || s->snapshot_newest) {
+		rc = origin_check_directory(s, report);
+		if (rc)
+			return rc;
+	}
 	if (s->snapshot_newest && !s->segments) {
 		folder_say(&s->folder, NULL, report, " has snapshots but no log");
 		return STORE_ECORRUPT;
@@ -200,6 +205,7 @@ int store_open(struct store **out, const struct store_options *o, struct store_r
 	pthread_mutex_init(&s->reserve_lock, NULL);
 	pthread_mutex_init(&s->needs_lock, NULL);
 	deletion_init(&s->deletions);
+	origin_init(&s->origins);
 	rc = look_around(s, report);
 	if (o->cluster && !s->cluster)
 		s->cluster = must_strdup(o->cluster);
@@ -242,6 +248,7 @@ void store_close(struct store *s)
 	if (!s->failed && s->has_compacted && manifest_remove_all_dropped(s, &(struct store_report){ 0 }))
 		s->failed = true;       /* the next start keeps or removes the files */
 	deletion_release(s);
+	origin_release(&s->origins);
 	pthread_mutex_destroy(&s->manifest_lock);
 	pthread_mutex_destroy(&s->reserve_lock);
 	pthread_mutex_destroy(&s->needs_lock);

@@ -48,13 +48,25 @@ static void begin_again(struct line_reader *lines)
 	lines->skipping = lines->ended = false;
 }
 
+static int check_label(struct reading *r, struct segment *segment, int fd, const char *name)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) || verify_changed_ns(&st) == segment->labelled_ns)
+		return 0;
+	if (origin_check_file(r->s, fd, name, r->report))
+		return STORE_ECORRUPT;
+	segment->labelled_ns = verify_changed_ns(&st);
+	return 0;
+}
+
 /* From r->at to `end` of its segment. */
-static int read_file(struct reading *r, uint32_t end)
+static int read_file(struct reading *r, struct segment *segment, uint32_t end)
 {
 	struct line_reader *lines = &r->s->lines;
 	char name[FOLDER_NAME_BYTES_MAX], *line;
 	size_t len;
-	int fd, status, rc = 0;
+	int fd, status, rc;
 
 	store_segment_name(name, r->at.segment);
 	fd = folder_open(&r->s->folder, name, O_RDONLY);
@@ -63,7 +75,8 @@ static int read_file(struct reading *r, uint32_t end)
 	if (fd < 0)
 		return folder_fail(&r->s->folder, "open", name, r->report);
 	begin_again(lines);
-	if (lseek(fd, r->at.offset, SEEK_SET) < 0)
+	rc = check_label(r, segment, fd, name);
+	if (!rc && lseek(fd, r->at.offset, SEEK_SET) < 0)
 		rc = folder_fail(&r->s->folder, "read", name, r->report);
 	while (rc == 0 && r->at.offset < end) {
 		status = file_next_line(lines, fd, &line, &len);
@@ -114,7 +127,7 @@ static uint32_t batch_begins(const struct batch *b, uint32_t segment, uint32_t e
 	return end;
 }
 
-static int read_segment(struct reading *r, const struct segment *segment)
+static int read_segment(struct reading *r, struct segment *segment)
 {
 	const struct store *s = r->s;
 	uint32_t pending = batch_begins(&s->pending, segment->number, segment->end);
@@ -122,7 +135,7 @@ static int read_segment(struct reading *r, const struct segment *segment)
 	int rc = 0;
 
 	if (r->at.offset < flushed)
-		rc = read_file(r, flushed);
+		rc = read_file(r, segment, flushed);
 	if (!rc)
 		rc = read_batch(r, &s->flushing);
 	if (!rc)

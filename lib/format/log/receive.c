@@ -63,6 +63,9 @@ int store_snapshot_install(struct store *s, uint64_t index, uint64_t *bytes, str
 	*bytes = s->received.bytes;
 	s->received.sum = lines->sum;
 	rc = snapshot_lines_end(lines, s, index, s->received.bytes, report);
+	/* After a crash, a start accepts the snapshot of a former cluster only if the manifest lists it. */
+	if (!rc && origin_adopt_snapshot(s, s->received.name) && index > s->snapshot_newest)
+		rc = manifest_raise(s, (struct manifest){ .sum = sum_of_snapshot(index, s->received.sum) }, report);
 	if (!rc)
 		rc = snapshot_file_publish(s, &s->received, report);
 	snapshot_file_abandon(s, &s->received);

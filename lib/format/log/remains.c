@@ -181,6 +181,11 @@ int remains_open(struct remains **out, const char *path, struct store_report *re
 	return rc;
 }
 
+int remains_check_origin(struct remains *r, struct store_report *report)
+{
+	return origin_check_segments(&r->folder, report);
+}
+
 void remains_close(struct remains *r)
 {
 	if (r->window.fd >= 0)

@@ -73,6 +73,10 @@ const struct remains_facts *remains_facts(const struct remains *);
 [[nodiscard]]
 int remains_check_owner(const struct remains *, const char *kind, const char *id, struct store_report *);
 
+/* STORE_EFOREIGN if the segments belong to several clusters. */
+[[nodiscard]]
+int remains_check_origin(struct remains *, struct store_report *);
+
 /* Finds the spans.  It reports no holes, and may report records that it then assigns to a hole.  Call it once. */
 [[nodiscard]]
 int remains_survey(struct remains *, const struct remains_visitor *, struct store_report *);

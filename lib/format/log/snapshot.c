@@ -101,6 +101,11 @@ int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store
 		return rc;
 	}
 	snapshot_name(name, f->index, ".snapshot");
+	if (origin_keep_foreign(s, name) < 0) {
+		rc = folder_fail(&s->folder, "rename", name, report);
+		snapshot_file_abandon(s, f);
+		return rc;
+	}
 	/* A file of this name is freed in steps, which must not begin before the rename is durable. */
 	replaced = folder_open(&s->folder, name, O_RDONLY | O_NONBLOCK);
 	s->publications++;
@@ -273,6 +278,10 @@ int store_snapshot_open(struct store *s, uint64_t index, struct store_report *re
 
 	snapshot_name(name, index, ".snapshot");
 	fd = folder_open(&s->folder, name, O_RDONLY);
+	if (fd >= 0 && origin_check_file(s, fd, name, report)) {
+		close(fd);
+		return STORE_ECORRUPT;
+	}
 	if (fd >= 0)
 		return fd;
 	error = errno == ENOENT ? STORE_ENONE : STORE_ESYSTEM;

@@ -32,6 +32,8 @@
  * - Padding (file.c, flush.c), the reserve (space.c), and an unreadable manifest or lock file (replay.c, scrub.c, folder.c).
  *   They hold no data.
  *
+ * None of these applies to a file of another cluster (origin.h).
+ *
  * Two other modules give up records: lib/node/storage/storage.h for entries, and aside.h for a whole directory.
  *
  * No call prints; errors are negative enum store_error with a sentence in struct store_report.
@@ -52,6 +54,7 @@ enum store_error {
 	STORE_EOTHER = -4,      /* it is another node's, another cluster's or another protocol's: exit 2 */
 	STORE_EFULL = -5,       /* a limit: an id and a cluster too long for a header */
 	STORE_ENONE = -6,       /* no such record or snapshot */
+	STORE_EFOREIGN = -7,    /* the directory has files of several clusters (origin.h): exit 3 */
 };
 
 enum {
@@ -240,6 +243,15 @@ bool store_abandon(struct store *, uint32_t segment);
 bool store_may_drop(const struct store *, uint32_t segment);
 /* True until the segment's file is unlinked. */
 bool store_has_segment(const struct store *, uint32_t segment);
+
+/* --- Files of other clusters: see origin.h --- */
+
+/* Call it before a record or a snapshot gets this cluster id or restore id. */
+void store_adopt_label(struct store *, uint64_t label);
+/* Returns the label in a snapshot's first record, or 0. */
+uint64_t store_snapshot_label(const char *header, size_t len);
+/* True if a foreign file was renamed since the last call.  The report then has both names. */
+bool store_take_foreign_report(struct store *, struct store_report *);
 
 /* --- Deletion: a large file loses its name immediately, and its blocks later --- */
 

@@ -7,6 +7,7 @@
  */
 #include "lib/format/log/inside.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -101,6 +102,14 @@ static uint32_t find_changed_segment(struct store *s)
 	return 0;
 }
 
+static bool next_is_intact(const struct store *s)
+{
+	char first = '\n';
+
+	(void)!pread(s->next.fd, &first, 1, 0);
+	return !isxdigit((unsigned char)first) && names_file(s->folder.fd, s->next.name, s->next.fd, s->next.filled);
+}
+
 /* The prepared segment has no records, so it is simply prepared again. */
 static void discard_next(struct store *s)
 {
@@ -128,7 +137,7 @@ bool store_verify_segments(struct store *s, struct store_damage *damage)
 	if (s->folder.fd < 0)
 		return true;
 	space_update_reserve(s);
-	if (s->next.fd >= 0 && !names_file(s->folder.fd, s->next.name, s->next.fd, s->next.filled)) {
+	if (s->next.fd >= 0 && !next_is_intact(s)) {
 		is_intact = !changed(s, s->next.name, &damage->report);
 		discard_next(s);
 	}
@@ -139,10 +148,18 @@ bool store_verify_segments(struct store *s, struct store_damage *damage)
 	return !changed(s, name, &damage->report);
 }
 
-void verify_before_write(struct store *s)
+/* A foreign segment that was copied over the current one stays intact.  The flush goes to a new file, which counts as damaged. */
+int verify_before_write(struct store *s, struct store_report *report)
 {
-	if (s->folder.fd >= 0 && s->tail.len && !file_has_tail(s->file.fd, &s->tail))
-		s->overwritten = s->file.segment;
+	uint32_t segment = s->file.segment;
+
+	if (s->folder.fd < 0 || !s->tail.len || file_has_tail(s->file.fd, &s->tail))
+		return 0;
+	s->overwritten = segment;
+	if (origin_keep_foreign(s, s->file.name) <= 0)
+		return 0;
+	file_close(&s->file);
+	return file_open(s, &s->file, segment, true, report);
 }
 
 void verify_remember(struct store *s, const struct piece *piece, const char *bytes)

@@ -55,6 +55,7 @@ struct snapshots {
 	uint64_t checking, damaged;     /* indexes of snapshots, or 0 */
 	bool delays_transfer;           /* no transfer of that snapshot may end before the running check does */
 	uint64_t checked_for_peer, checked_for_peer_ns;         /* the last check that a transfer has started */
+	uint64_t refused;               /* the last snapshot of another cluster that a peer has offered */
 	uint64_t unsent;                /* a new file.  An earlier one of its index may have had another order of lines */
 };
 

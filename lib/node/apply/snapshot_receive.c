@@ -179,6 +179,18 @@ struct wire_text apply_chunk_header(const struct apply *a)
 	return json_scan(&scan, header.p, header.len, nullptr, 0, nullptr) ? (struct wire_text){} : header;
 }
 
+/* A leader of release 0.7.0 sends whichever snapshot it has found at its start. */
+static bool is_foreign(struct apply *a, uint64_t index)
+{
+	if (consensus_owns_snapshot(a->consensus, apply_chunk_header(a)))
+		return false;
+	if (a->snapshots.refused != index)
+		warn("node '%s' refuses snapshot %ju, which belongs to another cluster: remove that file from the leader's directory",
+		     a->env->id, (uintmax_t)index);
+	a->snapshots.refused = index;
+	return true;
+}
+
 bool apply_store_chunk(struct apply *a, uint64_t index, uint64_t offset, bool done)
 {
 	struct snapshots *s = &a->snapshots;
@@ -186,6 +198,8 @@ bool apply_store_chunk(struct apply *a, uint64_t index, uint64_t offset, bool do
 	struct store_report report = { .no_room = true };
 	int rc = STORE_ESYSTEM;
 
+	if (!offset && is_foreign(a, index))
+		return false;
 	if (a->hooks->snapshot_may_write(a->env->node, offset, s->chunk_in.len))
 		rc = store_snapshot_receive(store, index, offset, s->chunk_in.at, s->chunk_in.len, &report);
 	if (rc == STORE_ESYSTEM && !report.no_room)

@@ -210,6 +210,8 @@ bool consensus_started_empty(const struct consensus *);
 
 /* Appends the fields cluster_id and cluster to a message. */
 void consensus_put_cluster(const struct consensus *, struct buf *message);
+/* False if the snapshot with this header belongs to another cluster. */
+bool consensus_owns_snapshot(const struct consensus *, struct wire_text header);
 /* True if the message has exactly this node's cluster id and restore id. */
 bool consensus_is_same_cluster(const struct consensus *, const struct wire_line *);
 /* True if the message may be handled.  A `blank` node has no entry and no vote, and adopts the cluster of a leader. */

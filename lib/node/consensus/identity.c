@@ -42,6 +42,7 @@ void identity_record(struct consensus *c)
 void identity_set(struct consensus *c, uint64_t id)
 {
 	c->view.cluster_id = id;
+	store_adopt_label(storage_store(c->storage), id);
 	c->identity.recorded |= id != IDENTITY_NONE;
 	identity_record(c);
 	c->identity.suspect_ns = 0;
@@ -74,6 +75,24 @@ bool identity_load(struct consensus *c, struct wire_text json)
 	c->identity.inherited = inherited;
 	c->identity.recorded = true;
 	return true;
+}
+
+/* --- Snapshots --- */
+
+/* Only a cluster with a restore id can have inherited the snapshot of a former one. */
+static bool is_own_label(const struct consensus *c, uint64_t label)
+{
+	return !label || label == c->view.cluster_id || c->view.restore_id;
+}
+
+bool identity_owns_loaded_snapshot(const struct consensus *c)
+{
+	return is_own_label(c, c->identity.snapshot_label);
+}
+
+bool consensus_owns_snapshot(const struct consensus *c, struct wire_text header)
+{
+	return !header.len || is_own_label(c, store_snapshot_label(header.p, header.len));
 }
 
 /* --- The entry --- */

@@ -8,6 +8,7 @@
 struct identity {
 	uint64_t inherited;             /* the entries up to this index come from a former cluster */
 	bool recorded;                  /* the log has a record of the id and of `inherited` */
+	uint64_t snapshot_label;        /* of the snapshot that the start has loaded; see lib/format/log/origin.h */
 	uint64_t proposed_epoch;        /* the last epoch in which this node proposed an id */
 	struct { uint64_t id, index, target; } jump;    /* the loaded entry that makes the indexes jump, or zeros */
 
@@ -27,6 +28,8 @@ bool identity_parse(struct wire_text json, uint64_t *id, uint64_t *inherited);
 bool identity_load(struct consensus *, struct wire_text json);
 /* Repeats the record in a new segment. */
 void identity_record(struct consensus *);
+/* Call it once the log is loaded. */
+bool identity_owns_loaded_snapshot(const struct consensus *);
 /* Returns the id that an entry proposes, or 0 for an entry of another kind. */
 uint64_t identity_of_entry(struct consensus *, uint64_t index);
 

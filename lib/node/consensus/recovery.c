@@ -27,6 +27,7 @@ void consensus_load_snapshot(struct consensus *c, struct wire_text header, uint6
 
 	if (why)
 		node_die(STORE_ECORRUPT, "cannot load the newest snapshot of '%s': %s", c->env->id, why);
+	c->identity.snapshot_label = store_snapshot_label(header.p, header.len);
 }
 
 const char *consensus_load_record(struct consensus *c, struct wire_text json, struct store_pos pos)
@@ -50,6 +51,11 @@ int consensus_check_loaded(const struct consensus *c, struct store_report *repor
 {
 	uint64_t missing = c->protocol->missing_entry ? c->protocol->missing_entry(c->driver) : 0;
 
+	if (!identity_owns_loaded_snapshot(c)) {
+		snprintf(report->text, sizeof(report->text), "the newest snapshot and the log of node '%s' belong to different clusters",
+			 c->env->id);
+		return STORE_EFOREIGN;
+	}
 	if (!missing)
 		return 0;
 	snprintf(report->text, sizeof(report->text), "entry %ju is missing from the log", (uintmax_t)missing);

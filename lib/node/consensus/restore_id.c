@@ -23,6 +23,7 @@
 void restore_id_set(struct consensus *c, uint64_t id)
 {
 	c->view.restore_id = id;
+	store_adopt_label(storage_store(c->storage), id);
 	storage_append_number(c->storage, RECORD_BEGIN, id, "}");
 }
 

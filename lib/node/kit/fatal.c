@@ -18,6 +18,8 @@ void node_die(enum store_error error, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
+	if (error == STORE_EFOREIGN)
+		repair_die_foreign(text);
 	if (status[-error] == EXIT_DATA)
 		repair_die(EXIT_DATA, text);
 	die(status[-error], "%s", text);

@@ -97,6 +97,12 @@ void repair_die_rejoining(const char *damage)
 	    "to rejoin on this disk anyway, run `%s` and start the node again", damage, set_aside(".damaged"));
 }
 
+void repair_die_foreign(const char *finding)
+{
+	die(EXIT_DATA, "%s; move the other cluster's files out of the directory, and start the node again; to use that cluster's "
+	    "data instead, give a backup of it to --restore", finding);
+}
+
 void repair_put_rejoin_choice(struct buf *text)
 {
 	buf_printf(text, "; to keep this node's data, stop all nodes, and give the directories of its cluster to "

@@ -25,6 +25,9 @@ void repair_die(enum exit_status, const char *damage);
 /* The same for damage that was found before an earlier repair was complete.  The status is 3. */
 [[noreturn]]
 void repair_die_rejoining(const char *damage);
+/* For a directory with the files of several clusters. */
+[[noreturn]]
+void repair_die_foreign(const char *finding);
 /* Appends the commands that keep or give up the data of a node that has refused its leader, and a zero byte. */
 void repair_put_rejoin_choice(struct buf *);
 /* The directory of a running node was deleted or replaced. */

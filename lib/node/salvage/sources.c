@@ -218,6 +218,8 @@ static void survey(struct sources *all)
 		const struct remains_facts *facts = s->facts;
 
 		surveyor.source = s;
+		if (remains_check_origin(s->files, &report) == STORE_EFOREIGN)
+			die(EXIT_DATA, "%s: move the other cluster's files out of that directory", report.text);
 		sources_check(remains_survey(s->files, &visitor, &report), &report);
 		remains_read_headers(s->files, survey_header, s);
 		check_header(all, s);

@@ -41,15 +41,22 @@ static int check_line(void *ctx, const char *json, size_t len, const char **why)
 	return *why ? STORE_ECORRUPT : 0;
 }
 
-/* A cluster may have inherited the snapshot of a former one, but then its id or its manifest dates from a later index. */
-static bool is_foreign(const struct source *source, uint64_t index, const struct buf *header)
+/*
+ * A cluster with a restore id may have inherited the snapshot of a former one.  Its id or its manifest then dates from a later
+ * index.  All sources belong to one cluster, but some may have lost its ids.
+ */
+static bool is_foreign(const struct sources *all, const struct source *source, uint64_t index, const struct buf *header)
 {
-	struct wire_value field;
-	uint64_t id;
+	uint64_t label = store_snapshot_label(header->at, header->len);
+	bool has_id = false, has_restore_id = false;
 
-	wire_body(WIRE_NAMES("cluster_id"), (struct wire_text){ header->at, header->len }, &field);
-	return wire_u64(&field, &id) && identity_is_id(source->cluster_id) && id != source->cluster_id &&
-	       index > later(source->inherited, source->facts->manifest_snapshot);
+	for (const struct source *s = all->source; s < all->source + all->count; s++) {
+		if (!label || label == s->cluster_id || label == s->restore_id)
+			return false;
+		has_id |= identity_is_id(s->cluster_id);
+		has_restore_id |= s->restore_id != 0;
+	}
+	return has_id && (!has_restore_id || index > later(source->inherited, source->facts->manifest_snapshot));
 }
 
 /* Every check of a snapshot's file belongs here.  Keeps its header in the job. */
@@ -66,7 +73,7 @@ static bool is_intact(struct job *job, struct source *source, uint64_t index)
 	sources_check(rc, &report);
 	if (!reader.lines)
 		return false;
-	if (is_foreign(source, index, &job->base_header)) {
+	if (is_foreign(&job->sources, source, index, &job->base_header)) {
 		warn("ignoring the snapshot at index %" PRIu64 " in '%s', which belongs to another cluster", index, source->path);
 		return false;
 	}

@@ -1,0 +1,317 @@
+/* origin: see origin.h. */
+#include "lib/format/log/origin.h"
+#include "lib/base/err.h"
+#include "lib/base/json/wire.h"
+#include "lib/format/log/inside.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* Longer lines are entries, which are skipped. */
+constexpr size_t LINE_BYTES_MAX = 64 << 10;
+/* Lower values mean that the cluster has not agreed on an id. */
+constexpr uint64_t LEAST_ID = 2;
+
+/* What a file states.  A number is 0 if the file lacks it. */
+struct marks {
+	char name[FOLDER_NAME_BYTES_MAX];
+	uint64_t label;
+	uint64_t cluster_id, restore_id;        /* the last ones */
+	uint64_t inherited, incarnation;
+	bool has_id_record, has_damage;
+};
+
+/* --- Reading --- */
+
+static bool is_data_file(const char *name)
+{
+	return store_segment_number(name) || store_snapshot_index(name, ".snapshot");
+}
+
+static void read_segment_record(struct marks *marks, struct wire_walk w)
+{
+	if (WIRE_TAKE(&w, "{\"cluster_id\":") && wire_take_u64(&w, &marks->cluster_id)) {
+		marks->has_id_record = true;
+		if (WIRE_TAKE(&w, ",\"after\":"))
+			wire_take_u64(&w, &marks->inherited);
+		if (!marks->label && marks->cluster_id >= LEAST_ID)
+			marks->label = marks->cluster_id;
+	} else if (WIRE_TAKE(&w, "{\"cluster\":")) {
+		wire_take_u64(&w, &marks->restore_id);
+	} else if (!marks->incarnation && WIRE_TAKE(&w, "{\"incarnation\":")) {
+		wire_take_u64(&w, &marks->incarnation);
+	}
+}
+
+static void read_snapshot_header(struct marks *marks, struct wire_text header)
+{
+	struct wire_value field[2];
+
+	wire_body(WIRE_NAMES("cluster_id", "cluster"), header, field);
+	wire_u64(&field[0], &marks->cluster_id);
+	wire_u64(&field[1], &marks->restore_id);
+	marks->label = marks->cluster_id ? marks->cluster_id : marks->restore_id;
+}
+
+uint64_t store_snapshot_label(const char *header, size_t len)
+{
+	struct marks marks = {};
+
+	read_snapshot_header(&marks, (struct wire_text){ header, len });
+	return marks.label;
+}
+
+/* Reads up to the label, or up to the padding of a `whole` segment.  Other modules report a read error. */
+static struct marks read_open_file(int fd, const char *name, bool whole)
+{
+	bool is_segment = store_segment_number(name);
+	struct line_reader lines;
+	struct marks marks = {};
+	char *line;
+	size_t len;
+
+	snprintf(marks.name, sizeof(marks.name), "%s", name);
+	line_init(&lines, LINE_BYTES_MAX);
+	for (int status; (status = file_next_line(&lines, fd, &line, &len)) > LINE_NONE && len;) {
+		bool is_record = status == LINE_WHOLE && record_whole(line, len);
+
+		marks.has_damage |= status == LINE_WHOLE && !is_record;
+		if (is_record && is_segment)
+			read_segment_record(&marks, (struct wire_walk){ line + RECORD_HEAD_BYTES, line + len });
+		else if (is_record)
+			read_snapshot_header(&marks, (struct wire_text){ line + RECORD_HEAD_BYTES, len - RECORD_HEAD_BYTES });
+		if (!is_segment || (marks.label && !whole))
+			break;
+	}
+	line_release(&lines);
+	return marks;
+}
+
+static struct marks read_file(struct folder *folder, const char *name, bool whole)
+{
+	int fd = folder_open(folder, name, O_RDONLY | O_NONBLOCK);
+	struct marks marks = {};
+
+	if (fd < 0)
+		return marks;
+	marks = read_open_file(fd, name, whole);
+	close(fd);
+	return marks;
+}
+
+/* --- Own labels --- */
+
+void origin_init(struct origins *origins)
+{
+	pthread_mutex_init(&origins->lock, nullptr);
+}
+
+void origin_release(struct origins *origins)
+{
+	pthread_mutex_destroy(&origins->lock);
+	free(origins->own);
+}
+
+static bool is_own(struct origins *origins, uint64_t label)
+{
+	bool found = label < LEAST_ID;
+
+	pthread_mutex_lock(&origins->lock);
+	for (size_t i = 0; i < origins->count; i++)
+		found |= origins->own[i] == label;
+	pthread_mutex_unlock(&origins->lock);
+	return found;
+}
+
+void store_adopt_label(struct store *s, uint64_t label)
+{
+	struct origins *origins = &s->origins;
+
+	if (is_own(origins, label))
+		return;
+	pthread_mutex_lock(&origins->lock);
+	MUST_RESERVE(origins->own, origins->room, origins->count + 1);
+	origins->own[origins->count++] = label;
+	pthread_mutex_unlock(&origins->lock);
+}
+
+bool origin_adopt_snapshot(struct store *s, const char *name)
+{
+	uint64_t label = s->folder.fd < 0 ? 0 : read_file(&s->folder, name, false).label;
+	bool is_new = !is_own(&s->origins, label);
+
+	store_adopt_label(s, label);
+	return is_new;
+}
+
+/* --- The start --- */
+
+struct survey {
+	struct folder *folder;
+	struct marks *file;             /* the segments and snapshots, by name */
+	size_t count, room;
+	struct marks reference;         /* zeros if no segment has a record of the id */
+};
+
+static void add_file(void *ctx, const char *name)
+{
+	struct survey *survey = ctx;
+
+	if (!is_data_file(name))
+		return;
+	MUST_RESERVE(survey->file, survey->room, survey->count + 1);
+	survey->file[survey->count++] = read_file(survey->folder, name, false);
+}
+
+static int by_name(const void *a, const void *b)
+{
+	return strcmp(((const struct marks *)a)->name, ((const struct marks *)b)->name);
+}
+
+static int survey_directory(struct survey *survey, struct store_report *report)
+{
+	size_t newest;
+
+	if (folder_list(survey->folder, add_file, survey))
+		return folder_fail(survey->folder, "read", nullptr, report);
+	if (survey->count)
+		qsort(survey->file, survey->count, sizeof(*survey->file), by_name);
+	for (newest = survey->count; newest && !survey->file[newest - 1].has_id_record;)
+		newest--;
+	if (newest)
+		survey->reference = read_file(survey->folder, survey->file[newest - 1].name, true);
+	return 0;
+}
+
+static int refuse(const struct folder *folder, const char *name, const char *other, struct store_report *report)
+{
+	folder_say(folder, name, report, " and '%s/%s' belong to different clusters", folder->path, other);
+	return STORE_EFOREIGN;
+}
+
+static int check_segments(const struct survey *survey, struct store_report *report)
+{
+	const struct marks *reference = &survey->reference;
+
+	for (size_t i = 0; i < survey->count && reference->label; i++) {
+		const struct marks *file = &survey->file[i];
+		bool is_same_directory = !file->incarnation || !reference->incarnation || file->incarnation == reference->incarnation;
+
+		if (file->has_id_record && file->label && file->label != reference->label &&
+		    file->label != reference->cluster_id && !is_same_directory)
+			return refuse(survey->folder, file->name, reference->name, report);
+	}
+	return 0;
+}
+
+/* Without a manifest, any snapshot may have been listed. */
+static bool is_listed(const struct manifest *manifest, uint64_t index)
+{
+	return !manifest->first || index <= manifest->snapshot || index == manifest->sum.index;
+}
+
+/* Damage may hide a record of the reference.  A replay refuses what passes here for that reason alone. */
+static bool contradicts_log(const struct marks *log, const struct manifest *manifest, const struct marks *snapshot)
+{
+	uint64_t index = store_snapshot_index(snapshot->name, ".snapshot");
+	bool may_inherit = log->inherited ? index <= log->inherited : log->restore_id || log->has_damage;
+
+	if (snapshot->label == log->cluster_id || snapshot->label == log->restore_id)
+		return false;
+	return !is_listed(manifest, index) || (log->cluster_id >= LEAST_ID && !may_inherit);
+}
+
+static int check_snapshots(const struct survey *survey, const struct manifest *manifest, struct store_report *report)
+{
+	const struct marks *log = &survey->reference, *first = nullptr;
+
+	for (size_t i = 0; i < survey->count; i++) {
+		const struct marks *file = &survey->file[i];
+
+		if (file->has_id_record || !file->label)
+			continue;
+		if (contradicts_log(log, manifest, file))
+			return refuse(survey->folder, file->name, log->has_id_record ? log->name : STORE_MANIFEST_NAME, report);
+		/* If the log has lost its id, the snapshots can only be compared with each other. */
+		if (log->label || log->restore_id || !file->cluster_id)
+			continue;
+		if (first && first->cluster_id != file->cluster_id)
+			return refuse(survey->folder, file->name, first->name, report);
+		first = file;
+	}
+	return 0;
+}
+
+int origin_check_segments(struct folder *folder, struct store_report *report)
+{
+	struct survey survey = { .folder = folder };
+	int rc = survey_directory(&survey, report);
+
+	if (!rc)
+		rc = check_segments(&survey, report);
+	free(survey.file);
+	return rc;
+}
+
+int origin_check_directory(struct store *s, struct store_report *report)
+{
+	struct survey survey = { .folder = &s->folder };
+	int rc = survey_directory(&survey, report);
+
+	if (!rc)
+		rc = check_segments(&survey, report);
+	if (!rc)
+		rc = check_snapshots(&survey, &s->manifest, report);
+	for (size_t i = 0; i < survey.count; i++)
+		store_adopt_label(s, survey.file[i].label);
+	store_adopt_label(s, survey.reference.cluster_id);
+	store_adopt_label(s, survey.reference.restore_id);
+	free(survey.file);
+	return rc;
+}
+
+/* --- A running store --- */
+
+int origin_check_file(struct store *s, int fd, const char *name, struct store_report *report)
+{
+	uint64_t label;
+
+	if (s->folder.fd < 0)
+		return 0;
+	label = read_open_file(fd, name, false).label;
+	(void)lseek(fd, 0, SEEK_SET);
+	if (is_own(&s->origins, label))
+		return 0;
+	folder_say(&s->folder, name, report, " belongs to another cluster");
+	return STORE_ECORRUPT;
+}
+
+int origin_keep_foreign(struct store *s, const char *name)
+{
+	char kept[FOLDER_NAME_BYTES_MAX];
+	struct stat st;
+
+	if (s->folder.fd < 0 || !is_data_file(name) || is_own(&s->origins, read_file(&s->folder, name, false).label))
+		return 0;
+	snprintf(kept, sizeof(kept), "%s.foreign", name);
+	for (unsigned number = 2; !fstatat(s->folder.fd, kept, &st, AT_SYMLINK_NOFOLLOW); number++)
+		snprintf(kept, sizeof(kept), "%s.foreign.%u", name, number);
+	while (folder_rename(&s->folder, name, kept))
+		if (!space_make_room(s, STORE_BLOCK_BYTES))
+			return -1;
+	pthread_mutex_lock(&s->origins.lock);
+	folder_say(&s->folder, name, &s->origins.renamed, " belongs to another cluster, and is kept as '%s'", kept);
+	pthread_mutex_unlock(&s->origins.lock);
+	return 1;
+}
+
+bool store_take_foreign_report(struct store *s, struct store_report *report)
+{
+	pthread_mutex_lock(&s->origins.lock);
+	*report = s->origins.renamed;
+	s->origins.renamed.text[0] = '\0';
+	pthread_mutex_unlock(&s->origins.lock);
+	return *report->text;
+}
