@@ -1,6 +1,6 @@
 /* The actions of a plan. Each takes a set of nodes, as n1,n3, and then the arguments that the table names. */
 #include "lib/base/err.h"
-#include "tests/node/search/judge.h"
+#include "tests/node/search/mistake.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -233,6 +233,44 @@ static void change_cluster(struct node *n, const uint64_t *arg, int how)
 		operator_bring_back(n);
 }
 
+/* The first node of the set, or `usual` for an empty set. */
+static struct node *node_in(uint64_t nodes, struct node *usual)
+{
+	EACH_NODE(n, nodes)
+		return n;
+	return usual;
+}
+
+static void copy_files(struct node *n, const uint64_t *arg, int is_foreign)
+{
+	if (set.mistakes)
+		mistake_copy_files(n, arg[0] * MS, node_in(arg[1], n), is_foreign, (unsigned)arg[2]);
+}
+
+static void use_directory(struct node *n, const uint64_t *arg, int is_foreign)
+{
+	if (set.mistakes)
+		mistake_replace_directory(n, arg[0] * MS, node_in(arg[1], n), is_foreign);
+}
+
+enum { SWAP, UNMOUNT, LIST, UNDO, AFRESH };
+
+static void handle_mistake(struct node *n, const uint64_t *arg, int how)
+{
+	if (!set.mistakes)
+		return;
+	if (how == SWAP)
+		mistake_swap_directories(n, arg[0] * MS, node_in(arg[1], n));
+	else if (how == UNMOUNT)
+		mistake_unmount(n, arg[0] * MS);
+	else if (how == LIST)
+		mistake_list_members(n, arg[0] * MS, (nodeset)arg[1]);
+	else if (how == UNDO)
+		mistake_undo(n, arg[0] * MS);
+	else
+		mistake_start_afresh(n, arg[0] * MS);
+}
+
 static const struct verb {
 	const char *name;
 	void (*run)(struct node *, const uint64_t *arg, int variant);
@@ -292,10 +330,19 @@ static const struct verb {
 	/* A restore involves all nodes, whichever one is named. Its argument is an enum restore. */
 	{ "restore", change_cluster, RESTORE }, { "begin-anew", change_cluster, ANEW },
 	{ "bring-back", change_cluster, BRING_BACK },
+	/* Milliseconds until the node starts again (0: it keeps running), the source (0: the same name), and an enum file_choice. */
+	{ "copy-foreign-files", copy_files, true }, { "copy-peer-files", copy_files, false },
+	/* The first two of these. */
+	{ "use-foreign-directory", use_directory, true }, { "use-peer-directory", use_directory, false },
+	{ "swap-directories", handle_mistake, SWAP },
+	/* Milliseconds until the node starts again, and its --nodes then, which may name nodes that do not exist. */
+	{ "list-members", handle_mistake, LIST },
+	/* Milliseconds until the node starts again. */
+	{ "unmount", handle_mistake, UNMOUNT }, { "undo-mistakes", handle_mistake, UNDO }, { "start-afresh", handle_mistake, AFRESH },
 };
 
-/* A number, or a set of nodes. */
-static uint64_t read_argument(const char **text)
+/* A number, or a set of those nodes that are in `among`. */
+static uint64_t read_argument(const char **text, nodeset among)
 {
 	const char *p = *text + strspn(*text, " ");
 	size_t len = strcspn(p, " ");
@@ -306,14 +353,14 @@ static uint64_t read_argument(const char **text)
 		return strtoull(p, nullptr, 10);
 	for (size_t i = 0; i < len; i++)
 		nodes |= p[i] >= '1' && p[i] < '1' + NODES ? 1U << (p[i] - '1') : 0;
-	return nodes & world.all;
+	return nodes & among;
 }
 
 void act(const char *action)
 {
 	size_t len = strcspn(action, " ");
 	const char *rest = action + len;
-	uint64_t nodes = read_argument(&rest), arg[ARGUMENTS_MAX];
+	uint64_t nodes = read_argument(&rest, world.all), arg[ARGUMENTS_MAX];
 	const struct verb *verb = verbs, *end = verbs + sizeof(verbs) / sizeof(*verbs);
 	char client[16];
 	int used;
@@ -329,7 +376,7 @@ void act(const char *action)
 	if (verb == end)
 		die(EXIT_DATA, "not an action: '%.60s'", action);
 	for (size_t i = 0; i < ARGUMENTS_MAX; i++)
-		arg[i] = read_argument(&rest);
+		arg[i] = read_argument(&rest, verb->run == handle_mistake ? ~0U : world.all);
 	if (world.now_ns < world.quiet_ns ||
 	    (world.has_rival && verb->run != cut && verb->run != partition && verb->run != crash))
 		return;

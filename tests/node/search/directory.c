@@ -29,8 +29,7 @@ void directory_remove(const char *path)
 		die(EXIT_SYSTEM, "cannot remove '%s': %s", path, strerror(errno));
 }
 
-/* The paths are sorted. */
-static glob_t files_in(const char *path, const char *pattern)
+glob_t directory_files(const char *path, const char *pattern)
 {
 	glob_t files = {};
 
@@ -40,12 +39,12 @@ static glob_t files_in(const char *path, const char *pattern)
 
 static glob_t files_of(const struct node *n, const char *pattern)
 {
-	return files_in(n->name, pattern);
+	return directory_files(n->name, pattern);
 }
 
 void directory_clear(const char *path)
 {
-	glob_t files = files_in(path, "*");
+	glob_t files = directory_files(path, "*");
 
 	for (size_t i = 0; i < files.gl_pathc; i++)
 		directory_remove(files.gl_pathv[i]);
@@ -99,7 +98,7 @@ void directory_copy_file(const char *from, const char *to)
 
 void directory_copy(const char *from, const char *to)
 {
-	glob_t files = files_in(from, "*");
+	glob_t files = directory_files(from, "*");
 
 	directory_remove(to);
 	if (mkdir(to, 0700))
@@ -382,7 +381,7 @@ bool directory_damage(struct node *n, enum damage how, uint64_t file, uint64_t p
 /* The newest segment with records stays as it is. Its older copy would be a rollback, which rollback.c covers. */
 bool directory_restore_older(struct node *n, const char *older, uint64_t file)
 {
-	glob_t segments = files_of(n, "*.log"), files = files_in(older, "{*.log,*.snapshot,manifest}");
+	glob_t segments = files_of(n, "*.log"), files = directory_files(older, "{*.log,*.snapshot,manifest}");
 	const char *newest = nullptr;
 	bool done = false;
 

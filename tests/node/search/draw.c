@@ -53,6 +53,8 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	{ "on_packing", "packing batches", "sessions watches leases txn cuts stalls pauses timers snapshots crashes aimed" },
 	{ "on_register_space", "paxos large_register full_disks progress",
 	  "small_volumes stalls throttles snapshots" },
+	{ "on_mistakes", "mistakes snapshots backups",
+	  "foreign_files peer_files wrong_lists forgotten_joins unmounts progress members crashes cuts registers" },
 };
 enum { THEMES = sizeof(themes) / sizeof(*themes) };
 
@@ -155,7 +157,7 @@ static uint64_t draw_themes(void)
 	for (const struct theme *t = themes; t < themes + THEMES; t++)
 		themed |= themes_on[t - themes] && take_theme(t);
 	for (uint64_t count = themed ? 0 : DRAW(0, 1, 1, 1, 2); count; count--)
-		themed |= take_theme(&themes[draw_below(THEMES)]);
+		themed |= take_theme(&themes[draw_below(THEMES - 1)]);
 	return themed ? DRAW(10, 25, 50) : DRAW(25, 40, 60, 100);
 }
 
@@ -163,6 +165,21 @@ static uint64_t draw_themes(void)
 static bool ignores_density(const bool *feature)
 {
 	return feature == &with.paxos || feature == &with.fragments;
+}
+
+/* Mistakes need a store on disk, and quorums that do not depend on the options of a node. They replace the other damage. */
+static void adjust_to_mistakes(void)
+{
+	bool has_kind = with.foreign_files || with.peer_files || with.wrong_lists || with.forgotten_joins || with.unmounts;
+
+	with.mistakes = (with.mistakes || has_kind) && !forced_off.mistakes && !with.rollbacks && !with.bulk && !with.minority;
+	if (!with.mistakes)
+		return;
+	with.foreign_files |= !has_kind;
+	with.members |= with.forgotten_joins;
+	with.in_memory = with.machine = with.quorums = with.other_quorums = with.grid = with.roles = with.absent = false;
+	with.any_loss = with.rivals = with.anew = with.restore = with.deletions = with.stranding = with.long_run = false;
+	with.full_disks = with.small_volumes = with.outgrown = with.tiny_memory = with.slow_disk = with.floods = false;
 }
 
 static void draw_features(void)
@@ -174,6 +191,7 @@ static void draw_features(void)
 	with.name = (with.name || emphasized.name || forced_on.name) && !forced_off.name;
 	FEATURES(X)
 #undef X
+	adjust_to_mistakes();
 	/* A rollback needs fixed members, and the store for its checks. */
 	if (with.rollbacks)
 		with.members = with.wipes = with.any_loss = with.damage = with.live_damage = with.deletions = with.restore =
@@ -246,7 +264,7 @@ static void draw_cluster(void)
 {
 	uint64_t first = with.grid ? DRAW(4, 6) : with.quorums ? DRAW(3, 4, 5, 5) :
 		with.absent ? DRAW(3, 3, 4, 5) : with.roles && !with.bulk ? DRAW(2, 3, 3, 4, 5) :
-		with.rollbacks || with.bulk || with.minority ? DRAW(3, 3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
+		with.rollbacks || with.bulk || with.minority || with.mistakes ? DRAW(3, 3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
 	uint64_t spare = with.members ? 1 + draw_below(first < 5 ? 3 : NODES - first) : 0;
 	uint64_t special = one_of_first(first + spare);
 	uint64_t voteless = with.roles && !with.bulk && draw_chance(50) ? special : 0;
@@ -255,7 +273,7 @@ static void draw_cluster(void)
 	put("first", first);
 	put("spare", spare);
 	put("absent", with.absent ? one_of_first(first) : 0);
-	put("wait_for_all", !with.absent && draw_chance(50));
+	put("wait_for_all", !with.absent && !with.mistakes && draw_chance(50));
 	put("grid", with.grid);
 	if (with.grid || with.quorums)
 		voteless &= ~UINT64_C(0) << first;
@@ -338,7 +356,7 @@ static void draw_options(void)
 static void draw_surroundings(void)
 {
 	bool needs_time = with.slow_disk || with.absent || with.restore || with.anew || with.few_answers ||
-			  with.rollbacks;
+			  with.rollbacks || with.mistakes;
 	uint64_t length_ms = DRAW(2000, 3000, 5000) * (with.long_run ? 14 : needs_time ? 2 : 1);
 
 	/* The check of progress needs a healthy quorum for longer than its limit. */
@@ -416,6 +434,16 @@ static void draw_links(void)
 		draw_fragments(rate_kbit);
 }
 
+/* The other cluster's log is shorter or longer than the one that the run reaches. */
+static void draw_other_cluster(void)
+{
+	put("other_writes", DRAW(3, 20, 60, 200) + draw_below(20));
+	put("other_first", draw_chance(20) ? DRAW(1, 3, 5) : 0);
+	put("other_protocol", draw_chance(5));
+	put("other_restored", draw_chance(20) ? DRAW(1, 1, 20) : 0);
+	put("other_snapshot", draw_chance(40));
+}
+
 void draw_settings(uint64_t seed, struct buf *text)
 {
 	dice = hash_bytes((const char *)&seed, sizeof(seed));
@@ -426,6 +454,9 @@ void draw_settings(uint64_t seed, struct buf *text)
 	draw_options();
 	draw_surroundings();
 	draw_links();
+	put("mistakes", with.mistakes);
+	if (with.mistakes && with.foreign_files)
+		draw_other_cluster();
 	if (with.packing)
 		buf_printf(plan, "knob BATCH_BUSY_COMMANDS 2\nknob BATCH_BYTES_MAX %" PRIu64 "\n", DRAW(300, 4000, 4000));
 	if (with.tiny_memory || with.outgrown)

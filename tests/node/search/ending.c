@@ -195,6 +195,7 @@ static void calm_down(void)
 	world.ending = true;
 	world.calm_ns = world.now_ns;
 	quiet_for(NEVER);
+	mistakes_end();
 	EACH_NODE(n, world.all)
 		if (n->history != history)
 			operator_wipe(n, 0);

@@ -57,7 +57,7 @@ nodeset whole_nodes(void)
 	nodeset whole = 0;
 
 	EACH_NODE(n, world.all)
-		whole |= n->lost || n->damaged || n->gone || n->history != history ? 0 : n->bit;
+		whole |= n->lost || n->damaged || n->gone || n->history != history || mistake_is_pending(n) ? 0 : n->bit;
 	return whole;
 }
 
@@ -72,11 +72,11 @@ nodeset running_nodes(void)
 
 static bool waits_for_all(void)
 {
-	return set.paxos || set.wait_for_all;
+	return set.paxos || set.wait_for_all || set.mistakes;
 }
 
 /* The manual promises nothing about a lost directory before all first members have met. */
-static bool is_founded(void)
+bool operator_is_founded(void)
 {
 	if (world.began_anew)
 		return history->top > history->inherited;
@@ -92,7 +92,7 @@ bool operator_may_lose(const struct node *n)
 {
 	nodeset left = whole_nodes() & ~n->bit;
 
-	if (!is_founded() || n->retiring || world.rolled_back)
+	if (!operator_is_founded() || n->retiring || world.rolled_back)
 		return false;
 	return set.any_loss ? left & latest()->voters : is_quorum(latest()->voters, left) &&
 		is_quorum(members() & ~set.voteless, left);
@@ -185,7 +185,7 @@ static void add_options(struct arguments *a, const struct node *n)
 void operator_start(struct node *n)
 {
 	struct arguments a = basic_arguments(n);
-	bool by_init = set.by_init && !n->joins;
+	bool by_init = set.by_init && !n->joins && !mistake_listed(n);
 
 	n->start_ns = NEVER;
 	if (n->pid || n->gone)
@@ -196,10 +196,13 @@ void operator_start(struct node *n)
 		return;
 	}
 	n->deleted = nullptr;
+	mistake_note_start(n);
 	add_options(&a, n);
 	if (set.paxos)
 		add_paxos_options(&a, n);
-	if (n->joins)
+	if (mistake_listed(n))
+		add(&a, "--nodes", names_of(mistake_listed(n), ""));
+	else if (n->joins)
 		add(&a, "--join", nullptr);
 	else if (!by_init)
 		add(&a, "--nodes", names_of(world.first, ""));
@@ -274,6 +277,7 @@ void operator_begin(void)
 
 void operator_forget_directory(struct node *n)
 {
+	mistake_forget_directory(n);
 	n->owed = n->bit & latest()->voters || (n->owed && n->bit & members());
 	n->flushed = n->settled = n->incarnation = n->announced = n->admitted = n->met = 0;
 	n->damaged = n->retiring = n->rejoins = false;
@@ -286,6 +290,7 @@ static void empty(struct node *n, uint64_t off_ns)
 {
 	tell("%s gets an empty directory", n->name);
 	process_kill(n);
+	mistake_forget_directory(n);
 	directory_remove(n->name);
 	directory_forget_journal(n);
 	n->history = history;
@@ -413,7 +418,10 @@ void operator_crash(struct node *n, uint64_t off_ns, bool power)
 	}
 	process_kill(n);
 	n->interrupted |= !n->flushed;
-	if (power && n->journal)
+	/* The journal does not describe files that the operator has copied. */
+	if (power && n->journal && mistake_is_pending(n))
+		directory_forget_journal(n);
+	else if (power && n->journal)
 		directory_cut_power(n);
 	n->start_ns = world.now_ns + off_ns;
 }

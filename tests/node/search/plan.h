@@ -64,6 +64,12 @@
 	X(progress, 0)                  /* small writes must succeed during the faults: see progress.c */ \
 	X(any_loss, 0)                  /* more directories can be lost than the cluster tolerates */ \
 	X(last_copies, 0)               /* one rollback leaves the last copies of writes on some nodes: see last_copy.c */ \
+	X(mistakes, 0)                  /* the operator makes mistakes, and starts the nodes with the defaults: see mistake.h */ \
+	X(other_writes, 0)              /* of the other cluster; 0: there is none */ \
+	X(other_first, 0)               /* the number of its nodes; 0: as `first` */ \
+	X(other_protocol, 0)            /* it does not use the protocol of the plan */ \
+	X(other_restored, 0)            /* it is then restored from its backup, and gets one write less than this */ \
+	X(other_snapshot, 0)            /* its nodes take a snapshot in the end */ \
 	X(down, 0)                      /* the set that stays down in the end, as far as a quorum remains */ \
 	X(down_leader, 0)               /* the leader is the first of them */ \
 	X(down_hangs, 0)                /* they run, but their disks hang */ \
@@ -102,7 +108,7 @@ uint64_t plan_next_ns(void);
 /* The next action, without its time. */
 const char *plan_take(void);
 
-/* --- draw.c, draw_faults.c, draw_requests.c: a seed writes its plan while it runs --- */
+/* --- draw*.c: a seed writes its plan while it runs --- */
 
 #define FEATURES(X) \
 	X(paxos, 50) X(lease_reads, 30) X(quorums, 30) X(grid, 15) X(roles, 20) X(machine, 15) X(in_memory, 6) \
@@ -121,7 +127,8 @@ const char *plan_take(void);
 	X(fragments, 70) X(slow_links, 35) X(short_queues, 35) X(throttles, 30) X(bulk, 0) X(expiry, 35) \
 	X(progress, 25) X(minority, 4) X(overwrites, 8) X(large_replies, 8) X(large_register, 10) X(small_budget, 8) \
 	X(outgrown, 5) X(packing, 45) X(stranding, 8) X(markers, 20) X(tiny_memory, 8) X(clients, 25) \
-	X(last_copies, 0) X(priorities, 30)
+	X(last_copies, 0) X(priorities, 30) \
+	X(mistakes, 0) X(foreign_files, 0) X(peer_files, 0) X(wrong_lists, 0) X(forgotten_joins, 0) X(unmounts, 0)
 
 struct features {
 #define X(name, percent) bool name;
@@ -145,6 +152,7 @@ uint64_t draw_scale(uint64_t most);
 
 /* Each appends an action without its time, or nothing, and returns the time until it wants to draw again. */
 uint64_t draw_fault(struct buf *action);
+uint64_t draw_mistake(struct buf *action);
 uint64_t draw_request(struct buf *action);
 /* Sees that a fault has hit these nodes. Returns how soon a request should come, or NEVER. */
 uint64_t draw_probe(unsigned victims);

@@ -163,7 +163,7 @@ static void judge_errors(struct node *n)
 		found("a damaged snapshot is sent again and again", "to %s", n->name);
 	if (state_differs && !world.rolled_back)
 		found("equal replicas are reported to differ", "%s: %.100s", n->name, state_differs);
-	if (strstr(text, "lacks entries that this directory") && !world.rolled_back)
+	if (strstr(text, "lacks entries that this directory") && !world.rolled_back && !mistake_is_pending(n))
 		found("a damaged node refuses a leader that has all entries", "%s", n->name);
 	if (differs)
 		found("programs answer differently", "%s: %.200s", n->name, differs);
@@ -181,6 +181,7 @@ static int reap(struct node *n)
 	if (world.tells)
 		show_errors(n);
 	judge_errors(n);
+	mistake_judge_files(n);
 	return status;
 }
 
@@ -201,6 +202,8 @@ static void judge_exit(struct node *n, int status)
 	bool is_damage = n->damaged && (code == EXIT_DATA || (code == EXIT_SYSTEM && !is_injected && strstr(errors, strerror(EBADMSG))));
 
 	tell("%s ends with status %d", n->name, code);
+	if (mistake_excuses_exit(n, code))
+		return;
 	if (is_damage && world.rolled_back) {
 		n->gone = true;
 	} else if (is_damage) {
@@ -308,6 +311,7 @@ static bool read_report(struct node *n, struct buf *output)
 	repair_note_report(n, &report);
 	note_capture(n, &report);
 	rival_note(n, &report);
+	stranger_note(n, &report);
 	quorums_note(n, &report);
 	n->report = report;
 	n->report.wake_ns = from_node_time(n, report.wake_ns);
@@ -364,10 +368,12 @@ static void take_line(struct node *n, char *line, size_t len)
 	const char *dest = line + strlen("{\"src\":\"n1\",\"dest\":\"");
 
 	if (*line == '!') {
-		history_witness(n, line + 1);
+		if (!mistake_holds_witness(n, line + 1))
+			history_witness(n, line + 1);
 		return;
 	}
 	tell("%.*s", SHOWN_BYTES, line);
+	mistake_judge_line(n, line);
 	if (*dest != 'n')
 		call_answered(n, line, len);
 	else if (dest[1] >= '1' && dest[1] < '1' + NODES)

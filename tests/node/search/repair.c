@@ -21,7 +21,8 @@ static const char *marker_of(const struct node *n)
 bool repair_may_damage(struct node *n)
 {
 	repair_note_marker(n);
-	return !set.in_memory && n->history == history && !n->deleted && !(n->damaged && n->has_older_files) && operator_may_lose(n);
+	return !set.in_memory && n->history == history && !n->deleted && !(n->damaged && n->has_older_files) &&
+	       !mistake_is_pending(n) && operator_may_lose(n);
 }
 
 void repair_note_damage(struct node *n)
@@ -66,7 +67,7 @@ void repair_note_report(struct node *n, const struct report *report)
 	/* A segment without records is simply prepared again. */
 	if (n->deleted && n->deleted_no_records && report->repaired > n->report.repaired && !report->repairs)
 		n->deleted = nullptr;
-	if (n->damaged && !report->repairs && report->scrubs >= n->scrubs_to_repair && !deletion_is_pending(n)) {
+	if (n->damaged && !report->repairs && report->scrubs >= n->scrubs_to_repair && !deletion_is_pending(n) && !mistake_is_pending(n)) {
 		tell("%s has intact files", n->name);
 		n->damaged = false;
 		n->deleted = nullptr;

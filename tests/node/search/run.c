@@ -5,13 +5,14 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 struct world world;
 
 static struct outcome *outcome;
 static bool draws;
-static uint64_t fault_ns, request_ns, next_ns;
+static uint64_t fault_ns, request_ns, mistake_ns, next_ns;
 
 char *text_of(const char *format, ...)
 {
@@ -106,7 +107,9 @@ static void draw_action(void)
 
 	buf_printf(&line, "%" PRIu64 " ", world.now_ns / 1000);
 	start = line.len;
-	if (fault_ns <= world.now_ns) {
+	if (mistake_ns <= world.now_ns) {
+		mistake_ns = in_plan(draw_mistake(&line));
+	} else if (fault_ns <= world.now_ns) {
 		uint64_t probe_ns;
 
 		fault_ns = in_plan(draw_fault(&line));
@@ -130,8 +133,9 @@ static void storm(void)
 
 	fault_ns = !draws ? NEVER : with.early ? in_plan(draw_below(30 * MS)) : DRAW(1, 400, 400) * MS;
 	request_ns = DRAW(1, 300) * MS;
+	mistake_ns = set.mistakes ? 0 : NEVER;
 	for (;;) {
-		next_ns = !draws ? plan_next_ns() : fault_ns < request_ns ? fault_ns : request_ns;
+		next_ns = draws ? MIN(MIN(fault_ns, request_ns), mistake_ns) : plan_next_ns();
 		if (next_ns > end_ns)
 			next_ns = end_ns;
 		run_until(&next_ns);
@@ -155,6 +159,7 @@ void run(const char *plan, uint64_t seed, struct outcome *result)
 		record(drawn.at, drawn.len);
 	}
 	plan_read(draws ? outcome->plan : plan);
+	other_cluster_run();
 	world.dice = set.seed;
 	operator_begin();
 	progress_begin();

@@ -8,6 +8,7 @@
 
 #include "tests/node/search/plan.h"
 
+#include <glob.h>
 #include <sys/types.h>
 
 enum { NODES = 7, SMALL_LINE_BYTES = 12 << 10 };
@@ -212,6 +213,8 @@ void operator_wipe(struct node *, uint64_t off_ns);
 void operator_wipe_marked(struct node *, uint64_t off_ns);
 /* The node has lost all that it had stored. */
 void operator_forget_directory(struct node *);
+/* True once all initial members have met. */
+bool operator_is_founded(void);
 bool operator_may_lose(const struct node *);
 /* Can the nodes `good` elect a leader and commit, if these are the voters? */
 bool is_quorum(nodeset voters, nodeset good);
@@ -238,6 +241,8 @@ enum { OLDEST_SEGMENT = 200 };          /* a `file` */
 enum { ALL_FILES = 300 };               /* a `file` of directory_restore_older */
 enum { LAST_RECORD = 1000 };            /* a `place` */
 
+/* The sorted paths that match the pattern, which may have braces. */
+glob_t directory_files(const char *path, const char *pattern);
 void directory_remove(const char *path);
 /* Removes the files, but not the directory. */
 void directory_clear(const char *path);
@@ -354,6 +359,25 @@ void last_copy_note_fault(void);
 void rival_begin(const struct node *survivor, uint64_t moment_ns);
 /* A node with the id of the first cluster is judged as a node of that cluster. */
 void rival_note(struct node *, const struct report *);
+
+/* --- mistake.h defines the terms. These do nothing without set.mistakes --- */
+/* Call it before any node starts. */
+void other_cluster_run(void);
+bool mistake_is_pending(const struct node *);
+/* The node's wrong --nodes, or 0. */
+nodeset mistake_listed(const struct node *);
+void mistake_note_start(struct node *);
+void mistake_forget_directory(struct node *);
+/* True if the node has refused a mistake. The operator has then reacted. */
+bool mistake_excuses_exit(struct node *, int status);
+/* Undoes all mistakes. */
+void mistakes_end(void);
+void stranger_note(struct node *, const struct report *);
+/* Call it whenever a process has ended. */
+void mistake_judge_files(struct node *);
+void mistake_judge_line(const struct node *, const char *line);
+/* True if history_witness gets this line of the witness later, or never. */
+bool mistake_holds_witness(struct node *, const char *line);
 
 /* --- actions.c --- */
 void act(const char *action);
