@@ -185,7 +185,6 @@ int main(int argc, char **argv)
 	opt_init(&state, &tool, argc, argv);
 	node_options_init(&o, &paxos_protocol);
 	o.own = &own;
-	o.wait_for_all = true;
 	while ((id = opt_next(&state)) != -1)
 		if (!node_options_take(&o, id, &state))
 			take_own(&own, id, &state);

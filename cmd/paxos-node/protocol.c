@@ -154,6 +154,7 @@ static void status(void *driver, struct standing *standing)
 const struct protocol paxos_protocol = {
 	.name = "paxos",
 	.term_name = "ballot",
+	.founding_advice = PAXOS_FOUNDING_ADVICE,
 	.transfer_type = "prepare_now",
 	.record_end = ",\"reserved\":0}",
 	.own_requests = { "propose", "change" },

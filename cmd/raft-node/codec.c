@@ -32,7 +32,7 @@ static const struct kind kinds[TYPES] = {
 	[RAFT_INSTALL_SNAPSHOT_OK] = { "install_snapshot_ok", { "term", "offset" } },
 	[RAFT_TIMEOUT_NOW] = { "timeout_now", { "term" } },
 	[RAFT_HELLO] = { "hello", { "incarnation", "forgot" } },
-	[RAFT_HELLO_OK] = { "hello_ok", { "incarnation", "known" } },
+	[RAFT_HELLO_OK] = { "hello_ok", { "incarnation", "known", "forgot" } },
 };
 
 struct raft_names {
@@ -227,7 +227,7 @@ static bool read_fields(const struct wire_value *f, struct raft_message *m, stru
 	case RAFT_HELLO:
 		return wire_u64(&f[0], &m->incarnation) && flag(&f[1], &m->forgot);
 	case RAFT_HELLO_OK:
-		return optional(&f[0], &m->incarnation) && flag(&f[1], &m->known);
+		return optional(&f[0], &m->incarnation) && flag(&f[1], &m->known) && flag(&f[2], &m->forgot);
 	}
 	return false;
 }
@@ -325,6 +325,7 @@ void raft_body_write(struct buf *b, const struct raft_message *m, const char *se
 	case RAFT_HELLO_OK:
 		put(b, "\",\"in_reply_to\":", m->asked);
 		buf_puts(b, m->known ? ",\"known\":true" : "");
+		buf_puts(b, m->forgot ? ",\"forgot\":true" : "");
 		break;
 	}
 	if (m->round)

@@ -179,8 +179,10 @@ static void step(struct raft_driver *d, struct raft_in *in, struct raft_out *out
 
 	if (!d->begun)
 		begin(d);
-	if (!d->voted)
+	if (!d->voted) {
 		raft_postpone_founding(d->core, node_postpones_founding(d->node));
+		raft_listen_for_later_members(d->core, node_may_have_later_members(d->node));
+	}
 	in->now_ns = node_now(d->node);
 	raft_step(d->core, in, out);
 	persist(d, in, out);
@@ -459,6 +461,7 @@ static void standing(void *p, struct standing *s)
 
 const struct protocol raft_protocol = {
 	.name = "raft", .term_name = "term", .transfer_type = "timeout_now", .record_end = OLD_END, .salvage = &raft_salvage_rules,
+	.founding_advice = RAFT_FOUNDING_ADVICE,
 	.open = raft_driver_open, .close = raft_driver_close, .load_snapshot = raft_driver_load_snapshot,
 	.load_record = raft_driver_load_record, .entry_of = raft_driver_entry_of, .event = event,
 	.missing_entry = missing_entry, .load_commit = raft_driver_load_commit,

@@ -35,10 +35,12 @@ void raft_driver_report(struct raft_driver *d)
 	} else if (raft_votes(d->core)) {
 		d->voted = d->started_without = true;
 		warn("node '%s' has an empty directory and starts without a reply from %s: if this cluster has run before, "
-		     "its data may be lost (see --wait-for-all)", node_id(d->node), unheard(d));
-	} else if (!d->told_waiting && node_now(d->node) - d->begun_ns > 3 * RAFT_FOUNDING_WAIT_NS / 2) {
+		     "its data may be lost; remove --start-with-majority once the cluster exists", node_id(d->node), unheard(d));
+	} else if (!d->told_waiting && node_now(d->node) - d->begun_ns > 3 * RAFT_FOUNDING_WAIT_NS / 2 &&
+		   !node_has_other_initial_members(d->node)) {
 		d->told_waiting = true;
-		warn("node '%s' has an empty directory and waits for a reply from %s", node_id(d->node), unheard(d));
+		warn("node '%s' has an empty directory and waits for a reply from %s%s", node_id(d->node), unheard(d),
+		     d->starts_with_majority || node_knows_of_data(d->node) ? "" : "; " RAFT_FOUNDING_ADVICE);
 	}
 }
 
@@ -103,7 +105,7 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	admitted = node_knows(d->node, line, blank, from_leader);
 	d->message = nullptr;
 	/* Without a reply, empty directories would found another cluster.  They lack a restored cluster's number. */
-	if (m->type == RAFT_HELLO && sender == IDENTITY_FOUNDING &&
+	if (m->type == RAFT_HELLO && sender == IDENTITY_FOUNDING && !node_has_other_initial_members(d->node) &&
 	    (admitted ? awaits_admission : !wire_line_number(WIRE_NAMES("cluster"), line))) {
 		struct raft_message reply = { .type = RAFT_HELLO_OK, .asked = m->incarnation, .known = true };
 

@@ -10,6 +10,7 @@
 #include "lib/core/raft/raft.h"
 
 #define RAFT_FOUNDING_WAIT_NS UINT64_C(2000000000)
+#define RAFT_FOUNDING_ADVICE "if this cluster has never run, --start-with-majority creates it without the absent members"
 
 struct raft_driver {
 	struct node *node;
@@ -21,6 +22,7 @@ struct raft_driver {
 	bool begun;                     /* the first step was made */
 	bool forgot;                    /* as last logged */
 	bool is_volatile;               /* it has no directory, and no incarnation */
+	bool starts_with_majority;
 	bool joins;                     /* it was started with --join */
 	bool voted, told_waiting;       /* as of the last step; the wait for initial members was reported */
 	bool started_without;           /* it began to vote without a reply from some initial member */

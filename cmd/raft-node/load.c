@@ -43,7 +43,7 @@ void *raft_driver_open(struct node *node, const struct node_options *o, const st
 		.heartbeat_ns = o->heartbeat_ns, .window_bytes = budget_share(o, BUDGET_WINDOW, 0, WINDOW_BYTES),
 		.window_messages = WINDOW_MESSAGES,
 		.message_bytes = MESSAGE_BYTES, .pre_vote = true, .check_quorum = true, .lease_reads = o->lease_reads,
-		.seed = node_seed(node), .founding_wait_ns = RAFT_FOUNDING_WAIT_NS, .wait_for_all = o->wait_for_all,
+		.seed = node_seed(node), .founding_wait_ns = RAFT_FOUNDING_WAIT_NS, .wait_for_all = !o->start_with_majority,
 	};
 
 	memcpy(&options.initial, members, sizeof(*members));
@@ -54,6 +54,7 @@ void *raft_driver_open(struct node *node, const struct node_options *o, const st
 	}
 	d->node = node;
 	d->is_volatile = o->is_volatile;
+	d->starts_with_majority = o->start_with_majority;
 	d->joins = !members->count;
 	d->names = raft_names_new();
 	d->core = raft_new(&options, node_now(node));

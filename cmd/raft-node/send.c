@@ -48,7 +48,7 @@ static void send_line(struct raft_driver *d, const struct raft_message *m, struc
 	if (m->type == RAFT_INSTALL_SNAPSHOT)
 		shipment->label.end = node_send_chunk(d->node, b, m->last_included_index, m->offset);
 	if (raft_is_hello(m))
-		node_put_version(b);
+		node_put_greeting(d->node, b);
 	else if (node_cluster_id(d->node) == IDENTITY_FOUNDING)
 		raft_driver_put_echo(d, b, m->peer);
 	raft_driver_put_lineage(d, b, m);

@@ -51,7 +51,7 @@ struct node_options {
 	size_t member_count;
 	bool members_split;             /* the only member is from the last of several --nodes options */
 	bool join;                      /* knows no cluster: waits to be taken in */
-	bool wait_for_all;              /* an empty directory never votes without a reply from every initial member */
+	bool start_with_majority;       /* an empty directory may vote without a reply from every initial member */
 	const char *data;               /* NULL: ./ID.PROTOCOL */
 	bool is_volatile;
 	const char *restore;            /* a backup that the directory begins with, or NULL */

@@ -228,7 +228,6 @@ bool node_options_take(struct node_options *o, int id, const struct opt_state *s
 		o->join = true;
 		return true;
 	case NODE_OPT_WAIT:
-		o->wait_for_all = true;
 		return true;
 	case NODE_OPT_PRIORITY:
 		o->priority = opt_number(state, 0, INT32_MAX);

@@ -24,7 +24,7 @@ enum node_option {
 	  "set the initial members, as n1,n2,n3 (default: from the directory or init)", OPT_LIST, NULL, NULL }, \
 	{ NODE_OPT_JOIN, "join", NULL, "start outside the cluster, and wait for 'kv join'", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_WAIT, "wait-for-all", NULL, \
-	  "start a new cluster only with all initial members (always so in Paxos)", OPT_TEXT, NULL, NULL }, \
+	  "start a new cluster only with all initial members (the default)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_PRIORITY, "priority", "N", \
 	  "make the healthy voter with the highest N the leader (default 0)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_ELECTION, "election-timeout", "MIN-MAX", \

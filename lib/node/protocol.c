@@ -181,6 +181,16 @@ bool node_knows_of_data(const struct node *node)
 	return consensus_knows_of_data(node->consensus);
 }
 
+bool node_may_have_later_members(const struct node *node)
+{
+	return consensus_may_have_later_members(node->consensus);
+}
+
+bool node_has_other_initial_members(const struct node *node)
+{
+	return consensus_has_other_initial_members(node->consensus);
+}
+
 bool node_was_outsider(const struct node *node)
 {
 	return consensus_was_outsider(node->consensus);
@@ -196,9 +206,9 @@ void node_new_cluster(struct node *node)
 	consensus_found_cluster(node->consensus, env_random_id(&node->env), storage_last_index(node->storage));
 }
 
-void node_put_version(struct buf *message)
+void node_put_greeting(const struct node *node, struct buf *message)
 {
-	buf_printf(message, ",\"understands\":%d", NODE_VERSION);
+	consensus_put_greeting(node->consensus, message);
 }
 
 bool node_may_send_snapshot(struct node *node, const char *peer)

@@ -117,6 +117,7 @@ struct request_cost {
 struct protocol {
 	const char *name;               /* "raft": the kind of the log and the suffix of its directory */
 	const char *term_name;          /* "term" or "ballot" */
+	const char *founding_advice;    /* names the option that creates a cluster without all its initial members */
 	const char *transfer_type;      /* of the message by which a leader makes its successor start an election */
 	const char *record_end;         /* ends a record of the runtime, so that a node that does not know it reads it as one without effect */
 	const struct salvage_rules *salvage;
@@ -310,6 +311,9 @@ static inline bool identity_is_id(uint64_t id)
 uint64_t node_cluster_id(const struct node *);
 /* True while an empty directory must not give up on a silent initial member (consensus/founding.h). */
 bool node_postpones_founding(const struct node *);
+bool node_may_have_later_members(const struct node *);
+/* True while a peer's other list of initial members keeps this node from voting.  The runtime logs that. */
+bool node_has_other_initial_members(const struct node *);
 /* True if this directory is empty, and another node is known to hold data. */
 bool node_knows_of_data(const struct node *);
 /* True if this process has logged that it is not a member.  It then needs a join, and no reply of an initial member. */
@@ -320,8 +324,8 @@ static inline uint64_t node_sender(const struct wire_line *line)
 	return wire_line_number(WIRE_NAMES("cluster_id"), line);        /* IDENTITY_NONE is 0 */
 }
 
-/* A hello and its answer say which commands this node understands. */
-void node_put_version(struct buf *);
+/* Appends the runtime's fields of a hello or a hello_ok: the store version and the initial members. */
+void node_put_greeting(const struct node *, struct buf *);
 /* See consensus_may_send_snapshot. */
 bool node_may_send_snapshot(struct node *, const char *peer);
 

@@ -54,10 +54,10 @@ message() {
 	printf '{"at":%d000000,"src":"%s","dest":"n1","body":{%s,"cluster_id":%d}}\n' "$1" "$2" "$4" "$3"
 }
 
-# n1_of MEMBERS <LINES: runs n1 alone, from an empty directory.
+# n1_of MEMBERS [OPTION...] <LINES: runs n1 alone, from an empty directory.
 n1_of() {
 	rm -rf n1
-	"$NODE" --lockstep --seed 1 --id n1 --nodes "$1" --data n1 >replies 2>log
+	"$NODE" --lockstep --seed 1 --id n1 --nodes "$1" --data n1 "${@:2}" >replies 2>log
 }
 
 # sent FIELD: its first value in a message of n1.
@@ -105,16 +105,17 @@ raft_only() {
 	assert_equal "$(reply 3000 .code)" 11
 }
 
-@test "with --wait-for-all two empty directories of three never start a cluster" {
+@test "two empty directories of three never start a cluster, and name the absent member and the option" {
 	write_old --wait-for-all
 	rm -r n1 n2
 	isolate n3 20
-	request 5000 n1 '"type":"read","key":"old"' | simulate 2 10 --wait-for-all
+	request 5000 n1 '"type":"read","key":"old"' | simulate 2 10
 	assert_equal "$(reply 5000 .code)" 11
-	grep -q "'n3'" log
+	assert_regex "$(reply 5000 .text)" "from 'n3'; .*--(start-with-majority|founding)"
+	grep -Eq "from 'n3'.*--(start-with-majority|founding)" log
 }
 
-@test "without --wait-for-all an empty majority starts after 2 s with a warning, and never merges with the survivor" {
+@test "with --start-with-majority an empty majority starts after 2 s with a warning, and never merges with the survivor" {
 	raft_only
 	write_old
 	rm -r n1 n2
@@ -124,7 +125,7 @@ raft_only() {
 		request 3000 n1 '"type":"write","key":"new","value":2'
 		request 7000 n1 '"type":"list"'
 		request 7001 n3 '"type":"status"'
-	} | simulate 2 8
+	} | simulate 2 8 --wait-for-all --start-with-majority
 	assert_equal "$(reply 1800 .role)" '"learner"'
 	assert_equal "$(reply 7000 .items)" '[["new",2]]'
 	assert_equal "$(reply 7001 .leader)" null
@@ -137,7 +138,7 @@ raft_only() {
 @test "a late initial member with an empty directory does not vote on the word of one running member" {
 	raft_only
 	isolate n3 9
-	request 3000 n1 '"type":"write","key":"old","value":1' | simulate 1 4
+	request 3000 n1 '"type":"write","key":"old","value":1' | simulate 1 4 --start-with-majority
 	isolate n2 5
 	{
 		request 4500 n3 '"type":"status"'
@@ -164,15 +165,15 @@ raft_only() {
 	assert_equal "$(reply 5000 '.voters | length')" 5
 }
 
-@test "with --wait-for-all seven voters lose nothing when all initial members lose their directories" {
+@test "seven voters lose nothing when all initial members lose their directories" {
 	raft_only
 	joiners='n4 n5 n6 n7'
 	{
 		for n in 4 5 6 7; do request $((n * 300)) n1 '"type":"join","node":"n'$n'"'; done
 		request 2900 n1 '"type":"write","key":"old","value":1'
-	} | simulate 1 3 --wait-for-all
+	} | simulate 1 3
 	rm -r n1 n2 n3
-	request 100 n1 '"type":"read","key":"old"' | simulate 2 5 --wait-for-all
+	request 100 n1 '"type":"read","key":"old"' | simulate 2 5
 	assert_equal "$(reply 100 .value)" 1
 }
 
@@ -279,7 +280,7 @@ raft_only() {
 	raft_only
 	append='"type":"append_entries","term":1,"leader_id":"n2","prev_log_index":0,"prev_log_term":0,"leader_commit":0,'
 	append+='"entries":[{"term":1,"command":{"type":"noop"}}]'
-	request 1 n1 '"type":"status"' | n1_of n1,n2
+	request 1 n1 '"type":"status"' | n1_of n1,n2 --start-with-majority
 	own=$(sent incarnation)
 	{
 		message 1 n2 1 '"type":"hello_ok","in_reply_to":'"$own"',"incarnation":7'
@@ -287,38 +288,38 @@ raft_only() {
 		request 3 n1 '"type":"status"'
 		message 4 n2 1 "$append"',"echo":'"$own"
 		request 5 n1 '"type":"status"'
-	} | n1_of n1,n2
+	} | n1_of n1,n2 --start-with-majority
 	assert_equal "$(reply 3 .last_index) $(reply 5 .last_index)" '0 1'
 }
 
 @test "an empty majority that has heard of a survivor's id does not start a cluster with that id" {
 	raft_only
 	id=5000000000000001
-	request 1 n1 '"type":"status"' | tee lines | n1_of n1,n2,n3
+	request 1 n1 '"type":"status"' | tee lines | n1_of n1,n2,n3 --start-with-majority
 	{
 		message 2 n2 1 '"type":"hello_ok","in_reply_to":'"$(sent incarnation)"',"incarnation":7'
 		message 3 n3 $id '"type":"request_vote","term":2,"last_log_index":9,"last_log_term":1,"pre_vote":true'
 	} >>lines
-	n1_of n1,n2,n3 <lines
+	n1_of n1,n2,n3 --start-with-majority <lines
 	{
 		message 4 n3 $id '"type":"identity","echo":'"$(sent nonce)"
 		for ms in 2100 2600; do request $ms n1 '"type":"status"'; done
 	} >>lines
-	n1_of n1,n2,n3 <lines
+	n1_of n1,n2,n3 --start-with-majority <lines
 	assert_equal "$(jq -s -c 'map(.body | select(.type == "request_vote").cluster_id) | unique' replies)" '[1]'
 }
 
 @test "an empty majority that has started without a survivor without an id does not merge with it" {
 	raft_only
 	vote='"type":"request_vote","term":2,"last_log_index":9,"last_log_term":1,"pre_vote":true'
-	request 1 n1 '"type":"status"' | tee lines | n1_of n1,n2,n3
+	request 1 n1 '"type":"status"' | tee lines | n1_of n1,n2,n3 --start-with-majority
 	{
 		message 2 n2 1 '"type":"hello_ok","in_reply_to":'"$(sent incarnation)"',"incarnation":7'
 		request 2010 n1 '"type":"status"'
 		echo '{"at":2020000000,"src":"n3","dest":"n1","body":{'"$vote"'}}'
 		request 2600 n1 '"type":"status"'
 	} >>lines
-	n1_of n1,n2,n3 <lines
+	n1_of n1,n2,n3 --start-with-majority <lines
 	grep -q "starts without a reply from 'n3'" log
 	assert_equal "$(jq -s -c 'map(.body | select(.type == "request_vote").cluster_id) | unique' replies)" '[1]'
 }

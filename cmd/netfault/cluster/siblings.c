@@ -74,6 +74,16 @@ void siblings_inspect(struct member *m)
 		m->command = store_hints_classify(m);
 }
 
+bool siblings_include_outsider(const struct member *m)
+{
+	const struct router_group *g = m->end->in;
+
+	for (size_t i = 0; i < g->count; i++)
+		if (g->node[i]->outside)
+			return true;
+	return false;
+}
+
 void siblings_start(const struct members *all, struct member *m, struct buf *init)
 {
 	m->has_started = m->is_empty = m->has_lists = m->was_running = m->is_silent = false;

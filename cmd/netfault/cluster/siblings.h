@@ -21,6 +21,8 @@ enum { SIBLINGS_CHECK_MS = 250 };
 
 /* Call for each node in real time, before any of them starts, or before a later node's own start. */
 void siblings_inspect(struct member *);
+/* True if the node's group has a node that --members does not list. */
+bool siblings_include_outsider(const struct member *);
 /* Call when a node's process has started.  Appends fields to its init, if it needs them before its first step. */
 void siblings_start(const struct members *, struct member *, struct buf *init);
 /* Then call this every SIBLINGS_CHECK_MS while it returns true.  `is_active`: the process has read its input or sent a message. */

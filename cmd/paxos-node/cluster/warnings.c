@@ -60,13 +60,13 @@ static void check_missing_peers(struct vote_warnings *warnings)
 	}
 	warn("node '%s' has an empty directory and does not vote until it hears from %.*s, "
 	     "in case it has voted before%s", node_id(warnings->voter->node), (int)names.len, names.at,
-	     node_knows_of_data(warnings->voter->node) ? "" : "; for a member that has never run, see --founding");
+	     node_knows_of_data(warnings->voter->node) ? "" : "; " PAXOS_FOUNDING_ADVICE);
 	buf_release(&names);
 }
 
 void vote_warnings_check(struct vote_warnings *warnings)
 {
-	if (node_was_outsider(warnings->voter->node))
+	if (node_was_outsider(warnings->voter->node) || node_has_other_initial_members(warnings->voter->node))
 		return;
 	if (!warnings->logged_conflict)
 		check_quorum_conflict(warnings);

@@ -9,6 +9,8 @@
 
 #include "cmd/paxos-node/state/voter.h"
 
+#define PAXOS_FOUNDING_ADVICE "for a member that has never run, see --founding"
+
 struct vote_warnings {
 	const struct voter *voter;
 	uint64_t started_ns;

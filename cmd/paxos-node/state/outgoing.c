@@ -17,7 +17,7 @@ struct buf *outgoing_begin(const struct voter *voter, const struct paxos_message
 void outgoing_send_hello(const struct voter *voter, const struct paxos_message *m)
 {
 	assert(m->type == PAXOS_HELLO || m->type == PAXOS_HELLO_OK);
-	node_put_version(outgoing_begin(voter, m));
+	node_put_greeting(voter->node, outgoing_begin(voter, m));
 	node_send_end(voter->node, nullptr);
 }
 

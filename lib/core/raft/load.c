@@ -206,6 +206,11 @@ void raft_postpone_founding(struct raft *r, bool is_postponed)
 	r->readmission.is_postponed = is_postponed;
 }
 
+void raft_listen_for_later_members(struct raft *r, bool listens)
+{
+	r->readmission.has_no_later_members = !listens;
+}
+
 void raft_load_met(struct raft *r, const char *name, uint64_t incarnation)
 {
 	raft_identity_load_known(&r->server.self, raft_config_latest(r), name, incarnation);

@@ -114,7 +114,7 @@ struct raft_message {
 	bool done;                      /* the chunk is the last; out: the shell sets it */
 	/* hello and hello_ok, whose term is ignored */
 	uint64_t incarnation;           /* of the sender's directory; append_entries_ok: 0 if none needs to be recorded */
-	bool forgot;                    /* hello: the sender has lost its directory, and requests readmission */
+	bool forgot;                    /* the sender has lost its directory; hello: it requests readmission; hello_ok: it is empty */
 	uint64_t asked;                 /* hello_ok: the incarnation in the hello */
 	bool known;                     /* hello_ok: another directory of that name has taken part */
 	/* out */
@@ -256,6 +256,8 @@ void raft_load_met(struct raft *, const char *name, uint64_t incarnation);
 
 /* Call it before any step.  While it is set, a majority of empty directories keeps waiting for the other initial members. */
 void raft_postpone_founding(struct raft *, bool);
+/* With wait_for_all, a new cluster first listens for members that have joined a former one.  Clear this if there can be none. */
+void raft_listen_for_later_members(struct raft *, bool);
 
 /* Returns NULL, or why a loaded record was invalid.  After an error, free the server: a step would abort. */
 const char *raft_load_error(const struct raft *);

@@ -122,7 +122,7 @@ const char *raft_unheard(const struct raft *r, size_t at)
 	const struct raft_server *s = &r->server;
 
 	for (const struct raft_peer *p = s->peer; p < s->peer + s->peer_count; p++)
-		if (p->is_voter && !p->identity.has_vouched && at-- == 0)
+		if (p->is_voter && !p->identity.has_vouched && !p->identity.is_emptied && at-- == 0)
 			return p->name;
 	return nullptr;
 }

@@ -23,6 +23,8 @@ void consensus_put_cluster(const struct consensus *c, struct buf *message)
 {
 	wire_put_unless_zero(message, "cluster_id", c->view.cluster_id);        /* IDENTITY_NONE is 0 */
 	wire_put_unless_zero(message, "cluster", c->view.restore_id);
+	if (view_is_founding(&c->view))
+		initial_members_put(c, message);
 }
 
 bool consensus_is_same_cluster(const struct consensus *c, const struct wire_line *line)
@@ -180,7 +182,8 @@ bool consensus_admits(struct consensus *c, const struct wire_line *line, bool bl
 {
 	uint64_t ours = c->view.restore_id, theirs = restore_id_of(line);
 
-	if (is_greeting(line) && !founding_admits_greeting(c, line))
+	founding_note_sender(c, line);
+	if ((is_greeting(line) && !founding_admits_greeting(c, line)) || !initial_members_admit(c, line))
 		return false;
 	if (from_leader)
 		versions_meet_leader(c, line);

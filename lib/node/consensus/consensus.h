@@ -210,6 +210,8 @@ bool consensus_started_empty(const struct consensus *);
 
 /* Appends the fields cluster_id and cluster to a message. */
 void consensus_put_cluster(const struct consensus *, struct buf *message);
+/* Appends the runtime's fields of a hello or a hello_ok. */
+void consensus_put_greeting(const struct consensus *, struct buf *message);
 /* False if the snapshot with this header belongs to another cluster. */
 bool consensus_owns_snapshot(const struct consensus *, struct wire_text header);
 /* True if the message has exactly this node's cluster id and restore id. */
@@ -247,7 +249,9 @@ const char *evidence_check(struct evidence *, const struct wire_line *);
 
 /* True if this node has a directory without any data of a cluster, so that it could help to found an empty one. */
 bool consensus_is_empty(const struct consensus *);
-/* Handles netfault's message `siblings`, or an init, which can have the same fields. */
+/* Handles the fields that netfault adds to the first init. */
+void consensus_receive_init(struct consensus *, const struct wire_line *);
+/* Handles netfault's message `siblings`. */
 void consensus_receive_siblings(struct consensus *, const struct wire_line *);
 /* True while this node must neither propose a cluster id nor give up on a silent initial member. */
 bool consensus_postpones_founding(const struct consensus *);
@@ -259,6 +263,10 @@ void consensus_watch_founding(struct consensus *);
 struct wire_failure consensus_founding_obstacle(struct consensus *);
 /* True if this node is empty, and another one is known to hold data. */
 bool consensus_knows_of_data(const struct consensus *);
+/* True if this node and a peer have no cluster id, and different initial members (initial_members.h). */
+bool consensus_has_other_initial_members(const struct consensus *);
+/* False if netfault runs all nodes that can reach this one, and all of them are initial members. */
+bool consensus_may_have_later_members(const struct consensus *);
 /* An outsider was started beside a cluster that it is not a member of.  It is one until it receives entries. */
 void consensus_set_outsider(struct consensus *);
 bool consensus_is_outsider(const struct consensus *);

@@ -1,25 +1,13 @@
 /* founding: see founding.h. */
+#include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/consensus/state.h"
 
+#include <stdio.h>
+
 /* An outsider sends hello once per heartbeat. */
 enum { OUTSIDER_SILENT_TIMEOUTS = 4 };
-
-/* --- Sets of names --- */
-
-static void parse_names(struct members *set, const struct wire_value *array)
-{
-	char name[WIRE_NAME_BYTES_MAX + 1];
-	struct wire_value item;
-	struct wire_walk walk;
-
-	set->count = 0;
-	if (array->kind != WIRE_OTHER || !wire_walk_init(&walk, array->json))
-		return;
-	while (wire_walk_next(&walk, &item))
-		if (wire_string(&item, name, WIRE_NAME_BYTES_MAX))
-			members_add(set, wire_text_of(name));
-}
+enum { LISTENING_TIMEOUTS = 2 };
 
 static bool is_member(const struct consensus *c, struct wire_text name)
 {
@@ -56,6 +44,8 @@ static const char *data_holder(const struct consensus *c)
 
 	if (!consensus_is_empty(c))
 		return nullptr;
+	if (c->env->now_ns < f->later_member_until_ns)
+		return f->later_member;
 	if (f->with_data.count)
 		return f->with_data.member[0].name;
 	return f->announced.count ? f->announced.member[0].name : nullptr;
@@ -97,9 +87,31 @@ bool founding_holds_sole_member(const struct consensus *c)
 	return consensus_postpones_founding(c) && count_members(c) == 1;
 }
 
+bool consensus_may_have_later_members(const struct consensus *c)
+{
+	return !c->founding.knows_all_nodes;
+}
+
+/* If all initial members have lost their directories, the later members need time to make contact. */
+static uint64_t listens_until_ns(const struct consensus *c)
+{
+	if (!consensus_is_empty(c) || c->founding.knows_all_nodes || c->env->options->start_with_majority || c->initial.own.count < 2)
+		return 0;
+	return c->founding.first_contact_ns + LISTENING_TIMEOUTS * c->env->options->election_max_ns;
+}
+
+bool founding_may_propose_id(const struct consensus *c)
+{
+	return !consensus_postpones_founding(c) && c->env->now_ns >= listens_until_ns(c);
+}
+
 uint64_t consensus_founding_deadline(const struct consensus *c)
 {
-	return awaits_sibling(c) ? c->founding.postponed_until_ns : UINT64_MAX;
+	uint64_t deadline_ns = later(listens_until_ns(c), c->founding.later_member_until_ns);
+
+	if (awaits_sibling(c))
+		return c->founding.postponed_until_ns;
+	return c->view.leads && deadline_ns > c->env->now_ns ? deadline_ns : UINT64_MAX;
 }
 
 /* --- Explanations --- */
@@ -109,6 +121,17 @@ static void explain_outsider(const struct consensus *c, struct buf *text)
 	buf_printf(text, "node '%s' is not a member of the running cluster: to add it, run `kv join", c->env->id);
 	buf_put_shell_operands(text, &(const char *){ c->env->id }, 1);
 	buf_putc(text, '`');
+	if (!*c->initial.peer)
+		return;
+	buf_puts(text, "; ");
+	initial_members_explain(c, text);
+}
+
+static void explain_other_members(const struct consensus *c, struct buf *text)
+{
+	buf_printf(text, "node '%s' does not vote: ", c->env->id);
+	initial_members_explain(c, text);
+	buf_puts(text, "; give all nodes the same list, and an empty directory where you change it");
 }
 
 static void explain_data(const struct consensus *c, struct buf *text)
@@ -126,7 +149,7 @@ static enum wire_reason explain_wait(const struct consensus *c, struct buf *text
 
 	while (c->protocol->unheard(c->driver, silent))
 		silent++;
-	can_found = silent ? !c->env->options->wait_for_all && 2 * silent < count_members(c) : count_members(c) > 0;
+	can_found = silent ? c->env->options->start_with_majority && 2 * silent < count_members(c) : count_members(c) > 0;
 	if (can_found && awaits_sibling(c)) {
 		buf_printf(text, "starting: a new cluster waits up to %d s for '%s', which may hold data",
 			   WIRE_STARTING_S, c->founding.starting.member[0].name);
@@ -136,6 +159,8 @@ static enum wire_reason explain_wait(const struct consensus *c, struct buf *text
 		buf_printf(text, "node '%s' is empty, and waits for a reply from ", c->env->id);
 	for (uint32_t i = 0; i < silent; i++)
 		buf_printf(text, "%s'%s'", i ? ", " : "", c->protocol->unheard(c->driver, i));
+	if (silent && !c->env->options->start_with_majority)
+		buf_printf(text, "; %s", c->protocol->founding_advice);
 	return REASON_NO_QUORUM;
 }
 
@@ -151,6 +176,9 @@ struct wire_failure consensus_founding_obstacle(struct consensus *c)
 	} else if (data_holder(c)) {
 		explain_data(c, text);
 		reason = REASON_DATA_ELSEWHERE;
+	} else if (consensus_has_other_initial_members(c)) {
+		explain_other_members(c, text);
+		reason = REASON_NO_QUORUM;
 	} else if (consensus_is_empty(c)) {
 		reason = explain_wait(c, text);
 	}
@@ -162,11 +190,17 @@ struct wire_failure consensus_founding_obstacle(struct consensus *c)
 void consensus_watch_founding(struct consensus *c)
 {
 	struct founding *f = &c->founding;
+	bool *is_logged = nullptr;
 
-	if (!view_is_founding(&c->view) || f->logged_data || f->was_outsider || !data_holder(c) ||
-	    c->env->now_ns - c->started_ns < FOUNDING_WARNING_NS || !count_members(c))
+	if (!view_is_founding(&c->view) || f->was_outsider || c->env->now_ns - c->started_ns < FOUNDING_WARNING_NS)
 		return;
-	f->logged_data = true;
+	if (data_holder(c))
+		is_logged = &f->logged_data;
+	else if (consensus_has_other_initial_members(c))
+		is_logged = &f->logged_other_members;
+	if (!is_logged || *is_logged || !count_members(c))
+		return;
+	*is_logged = true;
 	warn("%s", consensus_founding_obstacle(c).text);
 }
 
@@ -185,13 +219,38 @@ void consensus_receive_siblings(struct consensus *c, const struct wire_line *lin
 	struct founding *f = &c->founding;
 	struct wire_value field[2];
 
-	if (!wire_text_is(line->src, "net") || (c->env->options->lockstep && wire_text_is(line->type, "init")))
+	if (!wire_text_is(line->src, "net"))
 		return;
 	wire_line_body(WIRE_NAMES("starting", "with_data"), line, field);
-	parse_names(&f->starting, &field[0]);
-	parse_names(&f->with_data, &field[1]);
+	members_parse_names(&f->starting, &field[0]);
+	members_parse_names(&f->with_data, &field[1]);
 	if (!f->postponed_until_ns)
 		f->postponed_until_ns = c->env->now_ns + FOUNDING_POSTPONED_NS;
+}
+
+void consensus_receive_init(struct consensus *c, const struct wire_line *line)
+{
+	struct wire_value others;
+
+	wire_line_body(WIRE_NAMES("others"), line, &others);
+	c->founding.knows_all_nodes = wire_text_is(line->src, "net") && !wire_true(&others);
+	if (!c->env->options->lockstep)
+		consensus_receive_siblings(c, line);
+}
+
+/* Only a cluster that has had this node's name as a member writes to it.  A single message may be a late one of a former cluster. */
+void founding_note_sender(struct consensus *c, const struct wire_line *line)
+{
+	struct founding *f = &c->founding;
+
+	if (!consensus_is_empty(c) || !c->initial.own.count)
+		return;
+	if (!f->first_contact_ns)
+		f->first_contact_ns = c->env->now_ns;
+	if (!identity_is_id(node_sender(line)) || is_member(c, line->src))
+		return;
+	snprintf(f->later_member, sizeof(f->later_member), "%.*s", (int)line->src.len, line->src.p);
+	f->later_member_until_ns = c->env->now_ns + FOUNDING_POSTPONED_NS;
 }
 
 void founding_receive_cluster_exists(struct consensus *c, const struct wire_line *line)
@@ -202,19 +261,25 @@ void founding_receive_cluster_exists(struct consensus *c, const struct wire_line
 		return;
 	members_add(&c->founding.announced, line->src);
 	wire_line_body(WIRE_NAMES("member"), line, &member);
-	if (wire_text_is(member.json, "false"))
-		consensus_set_outsider(c);
+	if (!wire_text_is(member.json, "false"))
+		return;
+	initial_members_differ(c, line);
+	consensus_set_outsider(c);
 }
 
 static void reply_to_outsider(struct consensus *c, struct wire_text name)
 {
 	struct founding *f = &c->founding;
 	uint32_t position = members_add(&f->outsiders, name);
+	struct buf *reply;
 
 	if (position == MEMBERS_MAX)
 		return;
 	f->hello_ns[position] = c->env->now_ns;
-	outbox_send(c->outbox, f->outsiders.member[position].name, "\"type\":\"cluster_exists\",\"member\":false");
+	reply = outbox_begin(c->outbox, f->outsiders.member[position].name, false);
+	buf_puts(reply, "\"type\":\"cluster_exists\",\"member\":false");
+	initial_members_put(c, reply);
+	outbox_end(c->outbox);
 }
 
 bool founding_admits_greeting(struct consensus *c, const struct wire_line *line)

@@ -61,6 +61,8 @@ bool consensus_receive_notice(struct consensus *c, const struct wire_line *line)
 		receive_peer_down(c, line);
 	else if (wire_text_is(line->type, "cluster_exists"))
 		founding_receive_cluster_exists(c, line);
+	else if (wire_text_is(line->type, "other_members"))
+		initial_members_differ(c, line);
 	else if (wire_text_is(line->type, "siblings"))
 		consensus_receive_siblings(c, line);
 	else

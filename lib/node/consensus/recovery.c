@@ -16,6 +16,7 @@ void consensus_open(struct consensus *c, const struct members *initial)
 	const char *why = nullptr;
 
 	assert(!c->driver);
+	initial_members_open(c, initial);
 	c->driver = c->protocol->open(c->env->node, c->env->options, initial, &why);
 	if (!c->driver)
 		die_usage("%s", why);

@@ -6,6 +6,7 @@
 #include "lib/node/consensus/consensus.h"
 #include "lib/node/consensus/founding.h"
 #include "lib/node/consensus/identity.h"
+#include "lib/node/consensus/initial_members.h"
 #include "lib/node/consensus/lineage.h"
 #include "lib/node/consensus/timers.h"
 #include "lib/node/consensus/upgrade.h"
@@ -30,6 +31,7 @@ struct consensus {
 	struct { uint64_t term; char proposer[WIRE_NAME_BYTES_MAX + 1]; bool has_leader; } lane;
 
 	struct founding founding;
+	struct initial_members initial;
 	struct members reported_down;   /* the peers that have sent no message since their peer_down */
 	struct identity identity;
 	struct upgrade upgrade;

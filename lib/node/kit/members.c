@@ -30,6 +30,31 @@ static void put_list(struct buf *b, const char *begin, const struct members *all
 	buf_putc(b, ']');
 }
 
+void members_parse_names(struct members *set, const struct wire_value *array)
+{
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct wire_value item;
+	struct wire_walk walk;
+
+	set->count = 0;
+	if (array->kind != WIRE_OTHER || !wire_walk_init(&walk, array->json))
+		return;
+	while (wire_walk_next(&walk, &item))
+		if (wire_string(&item, name, WIRE_NAME_BYTES_MAX))
+			members_add(set, wire_text_of(name));
+}
+
+void members_put_list(struct buf *text, const struct members *members)
+{
+	struct buf list = {};
+
+	for (uint32_t i = 0; i < members->count; i++)
+		buf_printf(&list, "%s%s", i ? "," : "", members->member[i].name);
+	buf_putc(&list, '\0');
+	buf_put_shell_word(text, list.at);
+	buf_release(&list);
+}
+
 void members_write(struct buf *b, const struct members *all)
 {
 	put_list(b, "\"voters\":[", all, true);

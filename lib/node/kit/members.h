@@ -31,6 +31,11 @@ uint32_t members_add(struct members *, struct wire_text name);
 /* May change the order of the others. */
 void members_remove(struct members *, struct wire_text name);
 
+/* Reads a JSON array of names.  Any other value gives no members. */
+void members_parse_names(struct members *, const struct wire_value *array);
+/* Appends a space and the names as one shell word. */
+void members_put_list(struct buf *text, const struct members *);
+
 /* The first appends `"voters":[...],"learners":[...]`; the second `,"incarnations":{...}` if any member has one. */
 void members_write(struct buf *, const struct members *);
 void members_write_incarnations(struct buf *, const struct members *);

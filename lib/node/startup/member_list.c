@@ -3,23 +3,12 @@
 #include "lib/base/err.h"
 #include "lib/node/startup/directory.h"
 
-void member_list_put(struct buf *text, const struct members *members)
-{
-	struct buf list = {};
-
-	for (uint32_t i = 0; i < members->count; i++)
-		buf_printf(&list, "%s%s", i ? "," : "", members->member[i].name);
-	buf_putc(&list, '\0');
-	buf_put_shell_word(text, list.at);
-	buf_release(&list);
-}
-
 static void advise_growth(struct buf *text, const struct members *current, const struct members *listed)
 {
 	const char *separator = "";
 
 	buf_puts(text, "; to grow it, restart netfault with `--members");
-	member_list_put(text, current);
+	members_put_list(text, current);
 	buf_puts(text, "` as its first option, and run `");
 	for (uint32_t i = 0; i < listed->count; i++) {
 		if (members_find(current, listed->member[i].name))
@@ -34,9 +23,9 @@ static void advise_growth(struct buf *text, const struct members *current, const
 static void advise_change(struct buf *text, const struct members *current)
 {
 	buf_puts(text, "; start it with its members");
-	member_list_put(text, current);
+	members_put_list(text, current);
 	buf_puts(text, ", as in `netfault -n");
-	member_list_put(text, current);
+	members_put_list(text, current);
 	buf_puts(text, "`, and change them with `kv join NAME` and `kv leave NAME`");
 }
 

@@ -13,7 +13,5 @@ const char *member_list_check(struct node *);
 /* Exits with that mismatch, followed by the hint. */
 [[noreturn]]
 void member_list_refuse(struct node *, const char *hint);
-/* Appends a space and the names as one shell word. */
-void member_list_put(struct buf *text, const struct members *);
 
 #endif

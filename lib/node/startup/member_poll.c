@@ -103,9 +103,9 @@ static void put_wait(const struct node *node, struct buf *text)
 
 	consensus_standing(node->consensus, &standing);
 	buf_printf(text, "node '%s' has stored the members", node->env.id);
-	member_list_put(text, &standing.members);
+	members_put_list(text, &standing.members);
 	buf_printf(text, ", and waits up to %d s for one of", WAIT_S);
-	member_list_put(text, &node->member_poll->listed);
+	members_put_list(text, &node->member_poll->listed);
 	buf_puts(text, " to confirm that they have changed");
 	buf_putc(text, '\0');
 }

@@ -178,8 +178,8 @@ static void add_options(struct arguments *a, const struct node *n)
 		add(a, "--metrics", text_of("%s.prom", n->name));
 	if (set.lease_reads)
 		add(a, "--lease-reads", nullptr);
-	if (set.wait_for_all)
-		add(a, "--wait-for-all", nullptr);
+	if (!set.wait_for_all && !set.paxos)
+		add(a, "--start-with-majority", nullptr);
 }
 
 void operator_start(struct node *n)

@@ -61,12 +61,21 @@ static uint32_t count_vouching_voters(struct raft_server *s, const struct raft_c
 	return count;
 }
 
+static uint32_t count_emptied_voters(const struct raft_server *s)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < s->peer_count; i++)
+		count += s->peer[i].is_voter && s->peer[i].identity.is_emptied && !s->peer[i].identity.has_vouched;
+	return count;
+}
+
 /* If all initial members have lost their directories, the later members need time to make contact. */
 static bool listens_for_later_members(const struct raft_readmission *readmission)
 {
 	const struct raft_server *s = readmission->server;
 
-	return s->options.wait_for_all && s->peer_count > 0 && !readmission->is_established &&
+	return s->options.wait_for_all && s->peer_count > 0 && !readmission->is_established && !readmission->has_no_later_members &&
 	       s->now_ns - readmission->started_ns < 2 * s->options.election_max_ns;
 }
 
@@ -100,13 +109,16 @@ static void try_to_decide(struct raft_readmission *readmission)
 	bool is_initial_member = s->options.initial.count > 0;
 	const struct raft_config *config = is_initial_member ? &s->options.initial : latest_config(s);
 	uint32_t voters, vouching;
+	bool all_have_replied;
 
 	if (!is_undecided(s))
 		return;
 	voters = raft_config_count_voters(config);
 	vouching = count_vouching_voters(s, config);
+	all_have_replied = vouching == voters ||
+			   (vouching > voters / 2 && vouching + count_emptied_voters(s) == voters && !readmission->is_established);
 	if (is_initial_member && s->options.founding_wait_ns > 0)
-		decide_with_wait(readmission, vouching == voters || all_voters_have_vouched(s), vouching > voters / 2);
+		decide_with_wait(readmission, all_have_replied || all_voters_have_vouched(s), vouching > voters / 2);
 	else if (vouching > voters / 2 || all_voters_have_vouched(s))
 		decide(s, !readmission->is_established);
 }
@@ -217,6 +229,15 @@ static void reply_to_hello(struct raft_server *s, const struct raft_peer *p, con
 		raft_expedite_election(s);
 }
 
+static void reply_as_emptied(struct raft_server *s, const struct raft_message *hello)
+{
+	struct raft_message *reply = raft_send(s, hello->peer, RAFT_HELLO_OK);
+
+	reply->asked = hello->incarnation;
+	reply->forgot = true;
+	reply->after_persist = true;
+}
+
 bool raft_readmission_receive_hello(struct raft_readmission *readmission, const struct raft_message *hello)
 {
 	struct raft_server *s = readmission->server;
@@ -231,6 +252,8 @@ bool raft_readmission_receive_hello(struct raft_readmission *readmission, const 
 	/* A server that has lost its directory cannot vouch.  Nor can a removed one, which knows no later members. */
 	if (!awaits_readmission(s) && raft_config_find(latest_config(s), s->self.name))
 		reply_to_hello(s, p, hello);
+	else if (awaits_readmission(s) && s->options.wait_for_all && !readmission->is_established && s->log.last == 0)
+		reply_as_emptied(s, hello);
 	return false;
 }
 
@@ -241,9 +264,12 @@ void raft_readmission_receive_hello_reply(struct raft_readmission *readmission, 
 
 	if (s->self.incarnation == 0 || reply->asked != s->self.incarnation)
 		return;
-	if (p)
+	if (p && reply->forgot)
+		p->identity.is_emptied = true;
+	else if (p)
 		p->identity.has_vouched = !reply->known;
-	raft_identity_add_known(&s->self, latest_config(s), reply->peer, reply->incarnation, s->out);
+	if (!reply->forgot)
+		raft_identity_add_known(&s->self, latest_config(s), reply->peer, reply->incarnation, s->out);
 	if (reply->known && is_undecided(s))
 		decide(s, false);
 	try_to_decide(readmission);

@@ -24,6 +24,8 @@
  * With the option founding_wait_ns a majority is not enough, because two empty directories would vouch for each other.  The
  * server votes when all initial members have replied.  If some stay silent for the whole wait, it requests readmission if it
  * has seen a running cluster.  Otherwise it votes with the majority, unless wait_for_all is set or the shell postpones that.
+ * With wait_for_all, a member that has lost its directory during the founding replies too, as long as it is empty.  That ends the
+ * wait for it, but does not count for the majority.  Otherwise its readmission and the founding would wait for each other.
  *
  * Limits:
  * - A majority cannot know of a directory that none of its servers has seen.  Without the wait, suppose that n1 and n2 start,
@@ -41,6 +43,7 @@ struct raft_readmission {
 	struct raft_server *server;
 	bool is_established;            /* a peer has shown that the cluster is running */
 	bool is_postponed;              /* the shell suspects that a silent member holds data */
+	bool has_no_later_members;      /* the shell knows that only the initial members exist */
 	uint64_t started_ns;            /* of this server */
 	uint64_t wait_ends_ns;          /* for the initial members that have not replied; 0: the wait has not started */
 };

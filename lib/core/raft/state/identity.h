@@ -48,6 +48,7 @@ struct raft_peer_identity {
 	/* extensions/readmission.h */
 	uint64_t unadmitted_incarnation;        /* has requested readmission; 0: none has */
 	bool has_vouched;               /* the peer knows no other directory with this server's name */
+	bool is_emptied;                /* it has replied that it has lost its directory, and has no entry */
 };
 
 void raft_identity_init(struct raft_identity *, const char *name);

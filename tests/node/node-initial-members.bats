@@ -1,0 +1,108 @@
+#!/usr/bin/env bats
+# A new cluster needs all its initial members, and one list of them.  The nodes connect to a hub, in virtual time.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
+# inputs: $NODE netfault kv simtime
+
+load timing.bash
+
+# at_hub <SCRIPT: the script can call `start NAME OPTION...` and `stop NAME`.  Each node logs to NAME.log.
+at_hub() {
+	{
+		cat <<-'EOF'
+			declare -A pid
+			netfault --listen unix:net 2>hub.log </dev/null &
+			start() {
+				local command="$NODE --data $1 --id $*"
+				socat UNIX-CONNECT:net,retry=50,interval=0.1 EXEC:"${command//,/\\,}",nofork 2>>"$1.log" &
+				pid[$1]=$!
+			}
+			stop() {
+				kill -KILL "${pid[$1]}"
+				wait "${pid[$1]}" || true
+			}
+		EOF
+		cat
+	} | in_virtual_time
+}
+
+@test "a node with a shorter list names both lists, and the cluster starts once that node has the right one" {
+	at_hub <<-'EOF'
+		for n in n2 n3 n4 n5; do start $n --nodes n1,n2,n3,n4,n5; done
+		start n1 --nodes n1,n2,n3
+		kv -t 6s --to n1 put key 1 2>error && fail "the write succeeded"
+		for file in error n1.log; do grep "it lists n1,n2,n3,n4,n5, and 'n1' lists n1,n2,n3;" $file; done
+		grep "it lists n1,n2,n3, and 'n5' lists n1,n2,n3,n4,n5;" n5.log
+		stop n1
+		rm -r n1
+		start n1 --nodes n5,n4,n3,n2,n1
+		kv put key 2
+		kv wait caught-up
+	EOF
+	run ! grep 're-admit' n?.log
+}
+
+@test "lists of the same length with other names form no cluster" {
+	at_hub <<-'EOF'
+		start n1 --nodes n1,n2,n3
+		start n2 --nodes n1,n2,n4
+		start n3 --nodes n1,n2,n3
+		start n4 --nodes n1,n2,n4
+		sleep 4
+	EOF
+	for n in n1 n2 n3 n4; do grep -q "'$n' does not vote: .* other initial members" $n.log; done
+	run ! grep -F '["version"' n?/*.log
+}
+
+@test "a late member with a shorter list does not vote by that list in a running cluster" {
+	at_hub <<-'EOF'
+		all=n1,n2,n3,n4,n5
+		for n in n2 n3 n4 n5; do
+			if [ "$NODE" = raft-node ]; then
+				start $n --nodes $all --start-with-majority
+			else
+				paxos-node --founding --id $n --data $n --nodes $all
+				start $n --nodes $all
+			fi
+		done
+		kv -t 10s put key 0
+		start n1 --nodes n1,n2,n3
+		kv -t 15s wait caught-up
+		kv transfer n1
+		kv net partition n1,n2 n3,n4,n5
+		kv -t 2s --to n1 put left 1 && fail "a minority has committed a write"
+		kv --to n4 put right 1
+	EOF
+	grep -q "takes its members from the running cluster; .* lists n1,n2,n3,n4,n5, and 'n1' lists n1,n2,n3$" n1.log
+}
+
+@test "a member that loses its directory before the first start does not block the cluster" {
+	at_hub <<-'EOF'
+		start n1 --nodes n1,n2,n3
+		start n2 --nodes n1,n2,n3
+		sleep 1
+		stop n1
+		rm -r n1
+		start n1 --nodes n1,n2,n3
+		sleep 1
+		start n3 --nodes n1,n2,n3
+		kv put key 1
+		kv wait caught-up
+	EOF
+}
+
+@test "emptied initial members start no second cluster while later members hold the data" {
+	at_hub <<-'EOF'
+		for n in n1 n2; do start $n --nodes n1,n2; done
+		for n in n3 n4; do start $n --join; done
+		kv --to n1 put key 1
+		kv --to n1 join n3
+		kv --to n1 join n4
+		for n in n1 n2; do stop $n; done
+		rm -r n1 n2
+		sleep 1
+		for n in n1 n2; do start $n --nodes n1,n2; done
+		status=0
+		kv -t 8s --to n1 get key || status=$?
+		((status == 4)) || fail "kv get exits with $status"
+	EOF
+}
