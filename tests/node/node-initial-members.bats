@@ -7,6 +7,7 @@ load timing.bash
 
 # at_hub <SCRIPT: the script can call `start NAME OPTION...` and `stop NAME`.  Each node logs to NAME.log.
 at_hub() {
+	export NODE
 	{
 		cat <<-'EOF'
 			declare -A pid
