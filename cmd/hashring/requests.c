@@ -10,6 +10,7 @@
 
 #include "lib/base/line.h"
 #include "lib/base/os/stop.h"
+#include "cmd/hashring/fallback.h"
 #include "cmd/hashring/input/flow_io.h"
 #include "cmd/hashring/layout/place.h"
 #include "cmd/hashring/reload.h"
@@ -165,7 +166,7 @@ static void handle_line(struct proxy *p, const char *line, size_t len)
 		const struct ring_node *node = &p->reload.fleet->state.nodes.at[p->place.owner];
 
 		place_send(&r, &p->place, (struct wire_text){ node->name, node->name_len }, &p->out);
-	} else if (other) {
+	} else if (other && fallback_can_serve(other, &r, &p->place)) {
 		place_send(&r, &p->place, (struct wire_text){ other, strlen(other) }, &p->out);
 	} else {
 		refuse_type(p, &r);

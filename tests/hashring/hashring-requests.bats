@@ -80,6 +80,22 @@ answers() {
 {"src":"c1","dest":"meta","body":{"type":"txn","msg_id":2,"txn":[]}}'
 }
 
+@test "--else gets no request that spans the keys of other nodes" {
+	for type in list mget sessions backup watch leases locks; do asked "{\"type\":\"$type\",\"msg_id\":1}"; done >lines
+	run -0 hashring -n a,b --requests --else a <lines
+	assert_equal "$(jq -r .body.reason <<<"$output" | uniq -c | xargs)" '7 unroutable'
+	assert_equal "$(hashring -n a,b --requests --else meta <lines | jq -r .dest | xargs)" 'c1 c1 c1 c1 c1 meta meta'
+	assert_equal "$(hashring -n a --requests --else a <lines | jq -r .dest | uniq)" a
+}
+
+@test "--else gets the watch of its own key, and that of a lease for its lock" {
+	asked '{"type":"watch","msg_id":1,"key":"x"}' '{"type":"watch","msg_id":2,"key":"x","value":"lease","from":7}' >lines
+	owner=$(hashring -n a,b x | cut -f 2)
+	other=$(tr ab ba <<<"$owner")
+	assert_equal "$(hashring -n a,b --requests --else "$owner" <lines | jq -r .dest | xargs)" "$owner $owner"
+	assert_equal "$(hashring -n a,b --requests --else "$other" <lines | jq -r .dest | xargs)" "c1 $other"
+}
+
 @test "keys are strings and whole numbers: the store has others under several texts" {
 	for key in 1.0 1e3 -0 null '["a"]' '{"a":1}'; do
 		asked "{\"type\":\"read\",\"msg_id\":1,\"key\":$key}"

@@ -110,6 +110,21 @@ ring() {
 	kv -s unix:users release "$(kv -s unix:users leader period)"
 }
 
+@test "behind a ring with --else, list and delete --prefix cover all groups, and backup and watch are refused" {
+	netfault -n ring='hashring -n shop,users --requests --else shop' --group shop=unix:shop --group users=unix:users \
+		--listen unix:spans 2>spans.err 3>&- &
+	echo $! >>pids
+	export FAULTLINE_SERVER=unix:spans
+	for i in 1 2 3 4 5 6; do kv put "else/$i" "$i"; done
+	assert [ -n "$(kv --to users list else/)" ]
+	assert_equal "$(kv list else/ | wc -l)" 6
+	run -2 kv backup saved
+	assert_output --partial 'kv --to GROUP'
+	run -2 kv watch --prefix else/
+	kv delete --prefix else/
+	assert_equal "$(kv --to users list else/)$(kv --to shop list else/)" ''
+}
+
 @test "kv exits 4, not 1, when a ring refuses the retry of a request that may have run" {
 	ring refuses 'if .[-1] == 1 then 0 else 14 end'
 	run -4 kv -s unix:refuses -t 60s txn '["add","a",1]' '["add","b",1]'

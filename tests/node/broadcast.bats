@@ -59,8 +59,9 @@ piped() {
 }
 
 # dests TYPE: the distinct dests of the clients' requests of this type.
+# kv backup looks for a shard router with the number 0, which has no effect.
 dests() {
-	jq -r --arg type "$1" 'select(.body.type == $type).dest' bus.log | sort -u
+	jq -r --arg type "$1" 'select(.body.type == $type and .body.backup != 0).dest' bus.log | sort -u
 }
 
 assert_named() {

@@ -200,6 +200,21 @@ static bool fetch(struct command *c, const struct target *t, char why[static CLI
 	return p.done;
 }
 
+/*
+ * The search for a node would bypass a shard router, and find the group of its --else.  So the router first gets a request
+ * without effect: no backup has the number 0.
+ */
+static void exit_if_unroutable(struct command *c)
+{
+	struct request probe = { .type = "backup" };
+	const struct wire_line *reply;
+
+	request_number(&probe, "backup", 0);
+	reply = command_ask(c, &probe);
+	if (wire_reason_of(reply) == REASON_UNROUTABLE)
+		command_require(c, reply, probe.type);
+}
+
 void command_backup(struct command *c)
 {
 	struct target t = {};
@@ -215,6 +230,8 @@ void command_backup(struct command *c)
 		return;
 	}
 	open_target(&t, c->operand[0]);
+	if (!c->to)
+		exit_if_unroutable(c);
 	while (!fetch(c, &t, why))
 		if (beginnings++ == BEGINNINGS_MAX)
 			die(EXIT_SYSTEM, "no complete backup after %d attempts: %s", BEGINNINGS_MAX, why);
