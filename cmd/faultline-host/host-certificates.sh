@@ -8,6 +8,7 @@ set_tls_file() {
 	/*) ;;
 	*) set -- "$1" "${certs%certs}$2" ;;
 	esac
+	case $2 in *'#'*) set -- "$1" "$(without_comment "$2")" ;; esac
 	case $1 in
 	certificate) certificate=$2 ;;
 	certificate-key) certificate_key=$2 ;;

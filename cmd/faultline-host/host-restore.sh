@@ -75,6 +75,9 @@ restore() {
 	mark_new_host
 	[ ! -e "$(new_host_file)" ] || chown -h "$owner" -- "$(new_host_file)" 2>/dev/null
 	replace_directory
+	find_node_data
+	write_record
+	chown -h "$owner" -- "$record" 2>/dev/null
 	[ "$(stat -c %u -- "$directory")" != 0 ] ||
 		say "'$directory' belongs to root: if the host runs as another user outside systemd, give it to that user with chown -R"
 	{

@@ -28,8 +28,7 @@ new_host_file() { printf %s "$data/$name.awaits-rights"; }
 
 mark_new_host() {
 	[ "$mode" = tls ] && [ -z "$rights_place" ] && [ "$host_count" -gt 1 ] || return 0
-	node_data=$data/$name
-	! has_option data || node_data=$(option_value data)
+	find_node_data
 	set -- "$node_data"/*.log
 	[ ! -e "$1" ] || return 0
 	touch -- "$(new_host_file)" && sync -- "$data" || die 4 "cannot create '$(new_host_file)'"

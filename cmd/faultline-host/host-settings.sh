@@ -47,8 +47,21 @@ check_size() {
 		"$@" "$settings: the file is larger than 1 MiB, which is the limit for settings"
 }
 
-# set_directory KEY VALUE: the value is the whole rest of its line, because it may contain a #.
+# without_comment PATH: prints the path without a trailing comment.  A # after a blank starts a comment, unless a file or
+# directory has that # in its name.
+without_comment() {
+	while :; do
+		before=${1%[[:blank:]]#*}
+		after=${1#"$before"}
+		[ -n "$after" ] && [ ! -e "$before${after%%/*}" ] && [ ! -L "$before${after%%/*}" ] || break
+		set -- "${before%"${before##*[![:blank:]]}"}"
+	done
+	printf '%s\n' "$1"
+}
+
+# set_directory KEY VALUE
 set_directory() {
+	case $2 in *'#'*) set -- "$1" "$(without_comment "$2")" ;; esac
 	case $1:$2 in
 	data:/*) data=$2 ;;
 	run:/*) run=$2 ;;

@@ -317,8 +317,7 @@ refuse_start() {
 # check_start COMMAND...: calls the command with a message for the first obstacle.
 check_start() {
 	warn_of_special_options
-	node_data=$data/$name
-	! has_option data || node_data=$(option_value data)
+	find_node_data
 	obstacle=$(file_obstacles | sed -n 1p)
 	# netfault passes the whole command as one argument, and Linux limits an argument to 128 KiB.
 	[ $((${#node_options} + ${#data} + 200)) -lt 131072 ] || obstacle='the options are longer than 128 KiB'

@@ -40,11 +40,11 @@ find_second_options() {
 		}'
 }
 
-# These values are the whole rest of their line.
+# These values may contain any character.
 warn_of_values() {
 	literal=$(lines_of option data run backups certificate certificate-key hosts-authority clients-authority)
 	[ -n "$literal" ] || return 0
-	printf '%s\n' "$literal" | LC_ALL=C grep -E '^([^ ]+ ){3}.*[[:blank:]]#' |
+	printf '%s\n' "$literal" | LC_ALL=C grep -E '^([^ ]+ ){2}option .*[[:blank:]]#' |
 		warn_of_lines "the text from '#' on is part of the value: put a comment on its own line"
 	printf '%s\n' "$literal" | find_invisible | while IFS='	' read -r hidden line; do
 		printf '%s\n' "$line" | warn_of_lines "the value contains the invisible character $hidden: type the line again"

@@ -20,7 +20,7 @@ start_with_backup() {
 }
 
 assert_unchanged() {
-	assert_equal "$(ls -A n1/data)" n1
+	assert_equal "$(ls -A n1/data)" $'n1\nn1.has-data'
 	start_host n1
 	assert_equal "$(on_host n1 get k)" later
 }

@@ -54,15 +54,10 @@ wrong() {
 	wrong ":1: host 'n1': the address is missing" 'host n1  # 10.0.0.1'
 }
 
-@test "check warns of a comment that becomes part of a path or an option" {
-	local key
-	for key in $(scaled 'data run backups option' backups); do
-		printf '%s\n' 'name n1' 'host n1 10.0.0.1' "data $PWD/a#b" 'option --metrics' "$key $PWD/big	# the large disk" >settings
-		[ "$key" = option ] || echo 'option m' >>settings
-		run faultline-host -f settings check
-		assert_success
-		assert_output "faultline-host: settings:5: $key '$PWD/big	# the large disk': the text from '#' on is part of the value: put a comment on its own line"
-	done
+@test "check warns of a comment that becomes part of an option" {
+	printf '%s\n' 'name n1' 'host n1 10.0.0.1' "data $PWD/a#b" 'option --metrics' "option $PWD/big	# the large disk" >settings
+	run -0 faultline-host -f settings check
+	assert_output --partial "settings:5: option '$PWD/big	# the large disk': the text from '#' on is part of the value"
 }
 
 @test "check warns of two hosts at one address, in any spelling" {
