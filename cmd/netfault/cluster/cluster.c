@@ -20,6 +20,8 @@ static bool intercept(void *owner, struct router_end *from, struct wire_text src
 
 	if (!replies_to_init && !wire_text_is(dest, "net"))
 		return false;
+	if (stores_receive(&c->stores, from, line))
+		return true;
 	deliver_trace(&c->router.delivery, src, dest, line.p, line.len);
 	if (node)
 		handshake_receive(&c->handshake, node, line);
@@ -72,6 +74,7 @@ void cluster_open(struct cluster *c, struct run *run, struct engine engine)
 	open_router(c);
 	members_open(&c->members, &c->router);
 	handshake_open(&c->handshake, &c->members, &c->advice);
+	stores_open(&c->stores, &c->members);
 	builtins_open(&c->builtins, &c->router, &c->faults, &c->handshake);
 }
 
@@ -105,6 +108,7 @@ void cluster_close(struct cluster *c)
 	run_update_clock(c->run);
 	c->run->status = network_close(&c->network, c->run->now_ns, c->run->status);
 	builtins_close(&c->builtins);
+	stores_close(&c->stores);
 	handshake_close(&c->handshake);
 	members_close(&c->members);
 	router_close(&c->router);
@@ -121,6 +125,7 @@ void cluster_node_started(struct cluster *c, struct member *m)
 	m->peer_down_ns = FAULT_NEVER;
 	if (c->network.trace)
 		trace_start(network_trace(&c->network), c->run->now_ns, m->end->name);
+	stores_started(&c->stores, m->end);
 	if (!c->run->options->virtual_time.hosts)
 		handshake_start(&c->handshake, m);
 }
@@ -157,6 +162,7 @@ void cluster_announce_down(struct cluster *c, const struct router_end *gone)
 	const struct ends *ends = &c->router.ends;
 	const bool notifies_peers = gone->role == ROUTER_NODE || c->run->options->topology.is_hub;
 
+	stores_down(&c->stores, gone);
 	if (c->run->options->cluster.no_hints || !gone->in)
 		return;
 	for (size_t i = 0; i < ends->nodes; i++) {
@@ -189,12 +195,13 @@ struct router_end *cluster_announce_to_last(struct cluster *c, const struct rout
 uint64_t cluster_deadline(const struct cluster *c)
 {
 	if (!c->builtins.count && !c->handshake.unready)
-		return FAULT_NEVER;
-	return earlier(builtins_deadline(&c->builtins), handshake_deadline(&c->handshake));
+		return c->stores.due_ns;
+	return earlier(c->stores.due_ns, earlier(builtins_deadline(&c->builtins), handshake_deadline(&c->handshake)));
 }
 
 void cluster_turn(struct cluster *c)
 {
 	builtins_turn(&c->builtins);
 	handshake_check_deadlines(&c->handshake);
+	stores_turn(&c->stores);
 }

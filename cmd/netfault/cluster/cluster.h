@@ -14,6 +14,7 @@
 #include "cmd/netfault/cluster/builtin.h"
 #include "cmd/netfault/cluster/request.h"
 #include "cmd/netfault/cluster/stamp.h"
+#include "cmd/netfault/cluster/stores.h"
 
 struct cluster {
 	struct run *run;
@@ -22,6 +23,7 @@ struct cluster {
 	struct advice advice;
 	struct stamp stamp;
 	struct handshake handshake;
+	struct stores stores;
 	struct faults faults;
 	struct requests requests;
 	struct builtins builtins;
@@ -39,7 +41,10 @@ void cluster_close(struct cluster *);
 /* Call when a node's process has started, and when it has exited, with the status of waitpid. */
 void cluster_node_started(struct cluster *, struct member *);
 void cluster_node_exited(struct cluster *, struct member *, int status, bool requested);
-/* Sends peer_down {node} to the local nodes of the end's group.  If the end is local, or in a hub, the peers get it too. */
+/*
+ * Call when an end has gone down.  Sends peer_down {node} to the local nodes of its group.  If the end is local, or in a hub, the
+ * peers get it too.
+ */
 void cluster_announce_down(struct cluster *, const struct router_end *);
 /*
  * Call instead during the shutdown.  If one local node of the group is left, it gets peer_down for all others, so that it does not
@@ -49,7 +54,7 @@ struct router_end *cluster_announce_to_last(struct cluster *, const struct route
 
 /* Returns the time of the next cluster_turn, or FAULT_NEVER. */
 uint64_t cluster_deadline(const struct cluster *);
-/* Runs the built-in ends, and checks the deadlines of init. */
+/* Runs the built-in ends, and checks the deadlines of init and of the stores' queries. */
 void cluster_turn(struct cluster *);
 
 #endif

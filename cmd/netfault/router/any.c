@@ -20,14 +20,14 @@ enum rank { RANK_INITIAL, RANK_JOINED, RANK_WAITING, RANK_DOWN };
 
 static enum rank rank_of(const struct router_end *e)
 {
-	if (!e || !e->up)
+	if (!e || !e->up || e->is_barred)
 		return RANK_DOWN;
 	if (!e->outside && (e->role == ROUTER_NODE || e->has_peers))
 		return RANK_INITIAL;
 	return e->has_peers ? RANK_JOINED : RANK_WAITING;
 }
 
-/* Returns `p`, or the next node that has at least the rank `wanted`, or else the best.  It is down only if all are. */
+/* Returns `p`, or the next node that has at least the rank `wanted`, or else the best.  It is down or barred only if all are. */
 static struct router_end *one_of(struct router_group *g, struct router_end *p, enum rank wanted)
 {
 	struct router_end *e = p;
@@ -51,20 +51,33 @@ struct router_end *any_serving(struct router_end *to)
 	if (!g)
 		return to;
 	g->serves = one_of(g, g->serves, RANK_INITIAL);
+	if (g->serves->up && g->serves->is_barred)
+		return to;
+	g->serves->was_chosen |= g->serves->up;
 	return g->serves;
 }
 
 struct router_end *any_node(struct ends *ends, struct router_end *client)
 {
 	client->preferred = one_of(&ends->single, client->preferred, RANK_INITIAL);
-	if (client->preferred && client->preferred->up)
+	if (rank_of(client->preferred) != RANK_DOWN) {
+		client->preferred->was_chosen = true;
 		return client->preferred;
+	}
 	if (ends->any && any_serving(ends->any)->up)
 		return any_serving(ends->any);
 	/* Forward only if there are no local nodes. Otherwise a host whose nodes are also down would send it back. */
 	for (size_t i = ends->here; i < ends->nodes && !ends->single.count; i++)
 		if (ends->node[i]->up && !ends->node[i]->is_group)
 			return ends->node[i];
+	return nullptr;
+}
+
+const char *any_refusal(const struct router_group *g)
+{
+	for (size_t i = 0; g && i < g->count; i++)
+		if (g->node[i]->up && g->node[i]->is_barred)
+			return g->refusal.len ? g->refusal.at : "netfault is still checking which cluster its nodes belong to";
 	return nullptr;
 }
 

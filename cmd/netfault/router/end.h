@@ -71,6 +71,8 @@ struct router_end {
 	struct router_group *in;        /* nullptr: the end is a group itself */
 	bool outside;                   /* --members does not list it */
 	bool has_peers;                 /* it has sent a line to another node, which a node that waits to join does not */
+	bool is_barred;                 /* it may belong to another cluster, so it gets only the lines that name it */
+	bool was_chosen;                /* it has got a line for "*" or for its group */
 	bool warned_partial;            /* its missing final newline has been reported */
 	bool echoes;                    /* it has returned a line that it received */
 

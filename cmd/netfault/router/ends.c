@@ -271,7 +271,10 @@ void ends_close(struct ends *ends)
 	}
 	names_release(&ends->names);
 	buf_release(&ends->single.members);
-	for (size_t i = 0; i < ends->run->options->topology.groups; i++)
+	buf_release(&ends->single.refusal);
+	for (size_t i = 0; i < ends->run->options->topology.groups; i++) {
 		buf_release(&ends->group[i].members);
+		buf_release(&ends->group[i].refusal);
+	}
 	free(ends->group);
 }

@@ -22,6 +22,7 @@ struct router_group {
 	size_t next;                    /* round-robin cursor for choosing a node */
 	struct router_end *serves;      /* the node that gets the lines for the group's name */
 	struct buf members;             /* node_ids for init: always the initial members */
+	struct buf refusal;             /* a string: why all its stores are barred; empty if that is temporary */
 };
 
 struct router_proxy {

@@ -81,7 +81,7 @@ static void put_to_group(struct router *r, struct router_end *from, const char *
 {
 	line = any_readdress(&r->for_any, line, &len, dest);
 	if (deliver_line(&r->delivery, nullptr, last->to, from, line, len) != ROUTER_DELIVERED)
-		path_refuse_for_group(&r->delivery, last->group->name, line, len);
+		path_refuse_for_group(&r->delivery, last->group, line, len);
 }
 
 /* Adds the line to the batch, delivers it or counts it as lost.  Returns false if it needs the general path. */

@@ -36,14 +36,31 @@ static inline bool path_is_for_any_node(const struct ends *ends, const struct ro
 	return from->role == ROUTER_CLIENT && wire_text_is(dest, "*") && !ends->unclear;
 }
 
+/* Replies with error 11 if the line is a request.  The client then knows that it had no effect, and can retry. */
+static inline void path_refuse(struct delivery *d, const char *why, const char *text, size_t len)
+{
+	struct wire_line line;
+
+	if (!message_parse(&line, text, len) && line.in_reply_to.kind == WIRE_ABSENT)
+		deliver_error(d, line.src, line.msg_id.json, WIRE_UNAVAILABLE, why);
+}
+
 /* As any_node.  If no node is up, the line counts as lost, unless a hub replies to it. */
 static inline struct router_end *path_any_node(struct admission *a, struct router_end *client, const char *line, size_t len)
 {
 	struct router_end *to = any_node(a->delivery->ends, client);
+	const char *why;
 
-	if (!to && !(a->ends->run->options->topology.is_hub && admit_reject_unknown_dest(a, client, line, len, wire_text_of("*"))))
+	if (to)
+		return to;
+	why = any_refusal(a->ends->any ? a->ends->any->stands_for : &a->ends->single);
+	if (why) {
+		client->requests += PATH_HAS_FIELD(line, len, nullptr, "\"msg_id\"");
+		path_refuse(a->delivery, why, line, len);
+	} else if (!a->ends->run->options->topology.is_hub || !admit_reject_unknown_dest(a, client, line, len, wire_text_of("*"))) {
 		a->losses->count[LOSS_DOWN]++;
-	return to;
+	}
+	return nullptr;
 }
 
 /* True if a node or a peer writes a line for a dest under which it receives lines. */
@@ -80,19 +97,14 @@ static inline void path_note_reply(struct router_end *client, struct router_end 
 		any_examine_reply(client, by, line, len, dest_end);
 }
 
-/*
- * Replies with error 11 to a request that no node of the group has received, even if another netfault forwarded it.
- * The client then knows that the request had no effect, and can retry.
- */
-static inline void path_refuse_for_group(struct delivery *d, const char *group, const char *text, size_t len)
+/* Refuses a request that no node of the group has received, even if another netfault forwarded it. */
+static inline void path_refuse_for_group(struct delivery *d, const struct router_end *group, const char *text, size_t len)
 {
-	char why[WIRE_NAME_BYTES_MAX + sizeof("no node of '' can be reached")];
-	struct wire_line line;
+	char unreachable[WIRE_NAME_BYTES_MAX + sizeof("no node of '' can be reached")];
+	const char *why = group->stands_for && group->stands_for->refusal.len ? group->stands_for->refusal.at : unreachable;
 
-	if (message_parse(&line, text, len) || line.in_reply_to.kind != WIRE_ABSENT)
-		return;
-	snprintf(why, sizeof(why), "no node of '%s' can be reached", group);
-	deliver_error(d, line.src, line.msg_id.json, WIRE_UNAVAILABLE, why);
+	snprintf(unreachable, sizeof(unreachable), "no node of '%s' can be reached", group->name);
+	path_refuse(d, why, text, len);
 }
 
 #endif

@@ -118,7 +118,7 @@ struct sending {
 static void refuse_for_group(struct router *r, const struct sending *s, const struct router_end *group)
 {
 	s->from->requests += s->is_request;
-	path_refuse_for_group(&r->delivery, group->name, s->line.p, s->line.len);
+	path_refuse_for_group(&r->delivery, group, s->line.p, s->line.len);
 }
 
 static void choose_in_group(struct router *r, struct sending *s, struct router_end *group)

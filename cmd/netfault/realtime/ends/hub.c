@@ -25,6 +25,7 @@ struct hub_link {
 	const struct port_kind *client_kind;
 	struct timer *timer;            /* for a newcomer's probe, a rival's checks, or a node's stall */
 	char name[WIRE_NAME_BYTES_MAX + 1];     /* the src of its lines so far */
+	bool is_store;                  /* a line has shown that it is raft-node or paxos-node */
 	struct hub_node *node;          /* nullptr for a newcomer and a rival */
 	uint64_t first_lines, first_connections;        /* of a rival: the first node's counts at the probe */
 	uint64_t rival_until_ms;
@@ -113,6 +114,7 @@ static void set_up(struct hub_node *node, struct client *c)
 	free(c->port.end.label);
 	c->port.end.label = must_strdup(node->end.label);
 	warn("%s has connected", node->end.label);
+	stores_connected(&c->all->cluster->stores, &node->end, c->hub->is_store);
 }
 
 static void set_down(struct hub_node *node)
@@ -276,6 +278,7 @@ static void examine_line(struct client *c, const char *text, size_t len)
 	if (message_parse(&line, text, len))
 		return;
 	identity = identify(c, &line);
+	c->hub->is_store |= stores_is_sign(&line);
 	timer_free(&c->hub->timer);
 	snprintf(c->hub->name, sizeof(c->hub->name), "%.*s", (int)line.src.len, line.src.p);
 	if (identity == CLIENT) {
@@ -337,6 +340,7 @@ const char *hub_forget(struct clients *all, const struct net_peer *is)
 	LINKED_EACH(p, &all->ports->clients, link)
 		if (p->end.preferred == &node->end)
 			p->end.preferred = nullptr;
+	stores_forget(&all->cluster->stores, &node->end);
 	ends_remove_peer(ends, &node->end);
 	free(node->end.label);
 	free(node);
