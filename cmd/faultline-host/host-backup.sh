@@ -55,6 +55,11 @@ save_stale() {
 	die 4 "no backup, because $1; '$backups/$name-stale' has this node's state, which may be stale"
 }
 
+# omits_this_node STATUS: true if that status has a list of members without this node.
+omits_this_node() {
+	[ -n "$1" ] && ! printf '%s\n' "$1" | grep -Eo '"(voters|learners)":\[[^]]*' | grep -qF "\"$name\""
+}
+
 # Exits unless this node can provide the current state of the cluster.  No check writes, so all pass with a full disk.
 check_backup_source() {
 	for socket in control clients; do
@@ -63,11 +68,18 @@ check_backup_source() {
 	done
 	case $node_status in
 	*'"voters":[]'*) die 4 "no backup, because node '$name' has not joined a cluster yet" ;;
+	*'"outvoted":true'*) die 4 "no backup, because node '$name' is outvoted: its state differs from that of a majority" ;;
 	esac
+	# A node that was removed while it was down still lists itself.
+	statuses=$(kv_at clients status 2>/dev/null) || true
+	if omits_this_node "$node_status" || omits_this_node "$(printf '%s\n' "$statuses" | grep -F '"role":"leader"')"; then
+		die 4 "no backup, because node '$name' has been removed from its cluster"
+	fi
 	error=$(kv_at clients --to "$name" --timeout 10s wait leader 2>&1) ||
 		save_stale "this host reaches no majority (${error#kv: })"
-	! kv_at clients status 2>/dev/null | grep -q '"differs":' ||
-		save_stale "the replicas differ (see 'kv health')"
+	case $statuses in
+	*'"differs":'*) save_stale "the replicas differ (see 'kv health')" ;;
+	esac
 }
 
 backup() {

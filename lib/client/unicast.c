@@ -100,12 +100,14 @@ static bool is_voter(const struct wire_line *status, const char *name)
 
 /*
  * Finds a candidate among the nodes that reply to "*".  The fastest may be waiting to join, or have no leader, or have
- * failed the last try.  Such a node is chosen only if no better one follows.
+ * failed the last try.  Such a node is chosen only if no better one follows.  A node that is outvoted refuses a backup, and may be
+ * the only one that "*" leads to.  Its leader is the candidate in its place.
  */
 static enum probe probe_any(struct search *s, char node[static WIRE_NAME_BYTES_MAX + 1], uint64_t until_ns)
 {
 	enum { NONE, OUTSIDER, VOTER, SERVING, FRESH } best = NONE, rank;
 	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct wire_value leader, outvoted;
 	struct wire_line reply;
 
 	until_ns = earlier(until_ns, monotonic_ns() + PATIENCE_NS);
@@ -114,16 +116,19 @@ static enum probe probe_any(struct search *s, char node[static WIRE_NAME_BYTES_M
 	while (best != FRESH && hear_probe(s, &reply, 0, until_ns)) {
 		if (!client_is(&reply, "status_ok") || !client_field(&reply, "voters").kind)
 			return PROBE_REJECTED;
-		copy_src(name, &reply);
+		leader = client_field(&reply, "leader");
+		outvoted = client_field(&reply, "outvoted");
+		if (!wire_true(&outvoted) || !wire_string(&leader, name, WIRE_NAME_BYTES_MAX))
+			copy_src(name, &reply);
 		if (!is_voter(&reply, name))
 			rank = OUTSIDER;
-		else if (client_field(&reply, "leader").kind != WIRE_STRING)
+		else if (leader.kind != WIRE_STRING)
 			rank = VOTER;
 		else
 			rank = strcmp(name, s->client->unicast.last) ? FRESH : SERVING;
 		if (rank > best) {
 			best = rank;
-			copy_src(node, &reply);
+			memcpy(node, name, sizeof(name));
 		}
 		until_ns = earlier(until_ns, monotonic_ns() + CHOICE_NS);
 	}

@@ -35,6 +35,8 @@ struct machine {
 	bool (*pass_over)(void *, uint64_t index, struct wire_text command, struct buf *answer);
 	/* Where pass_over is: appends members to the entry that says that answers stay, for other nodes to compare theirs with. */
 	void (*put_checks)(const void *, uint64_t after, uint64_t upto, struct buf *entry);
+	/* Where put_checks is: true once a reply has differed from the one in such an entry. */
+	bool (*answers_differ)(const void *);
 	void (*read)(void *, struct wire_text body, struct buf *answer);
 	/* May another command be given now? */
 	bool (*ready)(void *);

@@ -146,6 +146,24 @@ assert_years() {
 	assert_output --partial 'no backup: cannot create directory'
 }
 
+# backup_with_status SED-SCRIPT: takes a backup while the script changes each status.
+backup_with_status() {
+	fake kv "case \$* in *status) \$real \"\$@\" | sed '$1' ;; *) exec \$real \"\$@\" ;; esac"
+	backup
+}
+
+@test "a node that is outvoted or removed saves no state" {
+	configure
+	start_host n1
+	bin=$(dirname "$(command -v faultline-host)")
+	mkdir fakes && cp "$bin/faultline-host" fakes && ln -s "$bin/../share" share
+	run -4 backup_with_status 's/}$/,"outvoted":true}/'
+	assert_output --partial "node 'n1' is outvoted"
+	run -4 backup_with_status 's/"voters":."n1"/"voters":["n10"/'
+	assert_output --partial "node 'n1' has been removed"
+	assert_years
+}
+
 @test "replicas that differ are named as the cause, and displace no backup" {
 	configure 'keep 1'
 	start_host n1

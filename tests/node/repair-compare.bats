@@ -5,26 +5,9 @@
 
 load ../lib/setup
 load start.bash
+load wrong_replica.bash
 
 NODE=${NODE:-raft-node}
-
-# with_wrong_replica [NODE-OPTION...] <SCRIPT: runs it once n1 leads, and the balance is 100 at n2 and 250 elsewhere.
-with_wrong_replica() {
-	OPTIONS="$*" script < <(
-		cat <<-'.'
-			cluster=(-n 3 -- $NODE --data {id} $OPTIONS)
-			start "${cluster[@]}"
-			kv -t 60s put balance 100 && kv wait caught-up && kv --to n2 snapshot
-			old=$(grep -h '"balance"' n2/*.snapshot)
-			kv put balance 250 && kv wait caught-up && for id in n1 n2 n3; do kv --to $id snapshot; done
-			stop
-			sed -i "s/.*\"balance\".*/$old/" n2/*.snapshot && rm n2/manifest
-			start "${cluster[@]}"
-			kv transfer n1 && kv wait caught-up
-		.
-		cat
-	)
-}
 
 @test "kv scrub, kv health and the metrics report a replica with another value" {
 	with_wrong_replica --metrics '{id}.prom' <<-'.'
@@ -96,7 +79,7 @@ with_wrong_replica() {
 	assert_output 'replicas differ: n2 and n3 at'
 }
 
-@test "an outvoted follower forwards reads, also after its restart, and keeps its state for stale reads and backups" {
+@test "an outvoted follower forwards reads, also after its restart, and keeps its state for requests that name it" {
 	with_wrong_replica <<-'.'
 		kv scrub >/dev/null
 		kv --to n2 get balance; kv --to n2 list | grep -o '[0-9]*$'
@@ -109,17 +92,17 @@ with_wrong_replica() {
 	assert_output $'250\n250\ntrue\n250\n250\n100\n2'
 }
 
-@test "an outvoted leader hands over when it is compared, and answers nothing if it is elected again" {
+@test "an outvoted leader hands over when it is compared, and does not get the leadership back" {
 	with_wrong_replica <<-'.'
 		kv transfer n2 && kv scrub >/dev/null
 		kv --to n2 get balance
 		for _ in {1..40}; do kv --to n2 get balance; kv --to n2 cas balance 250 250 || echo refused; sleep 0.01; done >replies &
-		for _ in 1 2 3; do kv transfer n2; sleep 0.5; done
+		kv transfer n2 2>&1 | grep -o 'cannot lead, because it is outvoted'
 		wait $!; sort -u replies
 		field n2 .role
 	.
-	assert_output $'250\n250\n"follower"'
-	assert_equal "$(grep -c 'transferred because this node is outvoted' log)" 4
+	assert_output $'250\ncannot lead, because it is outvoted\n250\n"follower"'
+	assert_equal "$(grep -c 'transferred because this node is outvoted' log)" 1
 }
 
 @test "an outvoted node ends its watches, and serves them again once it agrees" {
@@ -153,17 +136,6 @@ with_wrong_replica() {
 		field n2 .role
 	.
 	assert_output $'4\n"leader"'
-}
-
-@test "an outvoted leader keeps serving if no other voter can lead" {
-	[ "$NODE" = paxos-node ] || skip "every Raft voter can lead"
-	with_wrong_replica <<-'.'
-		kv scrub >/dev/null; stop
-		start -n n2="$NODE --data n2" -n n1="$NODE --data n1 --roles acceptor" -n n3="$NODE --data n3 --roles acceptor"
-		kv wait caught-up && kv scrub >/dev/null; sleep 0.2; field n2 .outvoted
-		kv -t 3s put other 1 && kv -t 3s get other
-	.
-	assert_output $'true\n1'
 }
 
 # bats test_tags=long

@@ -154,6 +154,7 @@ static bool ask(struct command *c, struct piece *p)
 		request_string(&r, "member", c->node);
 	}
 	request_flag(&r, "stale", !p->number && c->stale);
+	request_flag(&r, "any", !p->number && !strcmp(c->client.to, "*"));
 	c->client.patience_ns = patience_ns(p);
 	answer = client_ask(&c->client, &r, start_ns + wait);
 	p->took_ns = monotonic_ns() - start_ns;

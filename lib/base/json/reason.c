@@ -7,7 +7,7 @@ static const char *const names[REASONS] = {
 	[REASON_NO_LEADER] = "no_leader", [REASON_NO_QUORUM] = "no_quorum", [REASON_BUSY] = "busy",
 	[REASON_DISK_FULL] = "disk_full", [REASON_MEMORY_FULL] = "memory_full", [REASON_MISSING_NEEDS] = "missing_needs",
 	[REASON_STARTING] = "starting", [REASON_DATA_ELSEWHERE] = "data_elsewhere", [REASON_NOT_MEMBER] = "not_member",
-	[REASON_LOADING] = "loading", [REASON_DAMAGED] = "damaged",
+	[REASON_LOADING] = "loading", [REASON_DAMAGED] = "damaged", [REASON_OUTVOTED] = "outvoted",
 	[REASON_NODE_OUTDATED] = "node_outdated", [REASON_VERSION_UNKNOWN] = "version_unknown",
 	[REASON_SEVERAL_OWNERS] = "several_owners", [REASON_KEY_IS_LOCK] = "key_is_lock",
 	[REASON_COMPACTED] = "compacted", [REASON_FUTURE_INDEX] = "future_index",

@@ -24,6 +24,8 @@ static bool is_listed(const struct outvoted_list *list, uint64_t item)
 
 bool apply_member_is_outvoted(const struct apply *a, const char *name)
 {
+	if (!a->outvoted.list.count)
+		return false;
 	return is_listed(&a->outvoted.list, item_of(name, DIFFERENCE_OF_ENTRIES)) ||
 	       is_listed(&a->outvoted.list, item_of(name, DIFFERENCE_OF_STATE));
 }
@@ -41,18 +43,34 @@ bool outvoted_needs_round(const struct apply *a)
 	return false;
 }
 
+static bool are_equal(const struct outvoted_list *one, const struct outvoted_list *other)
+{
+	return one->count == other->count && !memcmp(one->item, other->item, one->count * sizeof(*one->item));
+}
+
 static void replace_list(struct apply *a, const struct outvoted_list *list, uint64_t serial)
 {
 	struct outvoted *o = &a->outvoted;
 	bool had_self = o->has_self;
 
+	if (serial == o->serial && are_equal(list, &o->list))
+		return;
+	a->mismatch_file.is_outdated = true;
 	o->list = *list;
 	o->serial = serial;
 	o->has_self = apply_member_is_outvoted(a, a->env->id);
 	if (o->has_self && !had_self)
-		warn("node '%s' is outvoted: it differs from a majority, so it forwards reads and avoids the leadership", a->env->id);
+		warn("node '%s' is outvoted: it differs from a majority, so it forwards reads and does not lead", a->env->id);
 	else if (!o->has_self && had_self)
 		warn("node '%s' is no longer outvoted", a->env->id);
+}
+
+/* The lowest serial number yields to any list that a leader has made. */
+void outvoted_suspect_self(struct apply *a)
+{
+	enum difference_kind kind = apply_keys(a) ? DIFFERENCE_OF_STATE : DIFFERENCE_OF_ENTRIES;
+
+	replace_list(a, &(struct outvoted_list){ .item = { item_of(a->env->id, kind) }, .count = 1 }, 1);
 }
 
 /* --- The leader's review --- */
@@ -63,10 +81,10 @@ void outvoted_note_sums(struct apply *a, struct difference *last, uint64_t index
 	a->outvoted.has_news = true;
 }
 
-/* An agreement before this index does not show on which side of a mismatch a member is. */
+/* An agreement before this index does not show on which side of a mismatch a member is.  An earlier leader may have found one. */
 static uint64_t first_relevant_index(const struct apply *a, enum difference_kind kind)
 {
-	uint64_t index = 1;
+	uint64_t index = later(a->view->inherited, 1);
 
 	if (kind == DIFFERENCE_OF_STATE)
 		return later(index, a->comparison.round);
@@ -110,22 +128,30 @@ static uint64_t majority_offset(const struct members *members, const uint64_t *o
 	return UNKNOWN_OFFSET;
 }
 
+static bool are_all_voters_listed(const struct apply *a, const struct members *members)
+{
+	for (uint32_t i = 0; i < members->count; i++)
+		if (members->member[i].voter && !apply_member_is_outvoted(a, members->member[i].name))
+			return false;
+	return true;
+}
+
 static void list_members(const struct apply *a, const struct members *members, enum difference_kind kind, struct outvoted_list *list)
 {
 	uint64_t offsets[MEMBERS_MAX], majority;
-	bool all_are_compared;
+	bool releases_all;
 
 	for (uint32_t i = 0; i < members->count; i++)
 		offsets[i] = offset_of(a, members->member[i].name, kind);
 	majority = majority_offset(members, offsets);
-	all_are_compared = !count_voters_with(members, offsets, UNKNOWN_OFFSET);
+	releases_all = !count_voters_with(members, offsets, UNKNOWN_OFFSET) && are_all_voters_listed(a, members);
 	for (uint32_t i = 0; i < members->count; i++) {
 		uint64_t item = item_of(members->member[i].name, kind);
 		bool is_outvoted = is_listed(&a->outvoted.list, item);
 
 		if (majority != UNKNOWN_OFFSET && offsets[i] != UNKNOWN_OFFSET)
 			is_outvoted = offsets[i] != majority;
-		else if (majority == UNKNOWN_OFFSET && all_are_compared)
+		else if (majority == UNKNOWN_OFFSET && releases_all)
 			is_outvoted = false;
 		if (is_outvoted)
 			list->item[list->count++] = item;
@@ -145,7 +171,7 @@ void outvoted_turn(struct apply *a)
 	consensus_members(a->consensus, &members);
 	list_members(a, &members, DIFFERENCE_OF_ENTRIES, &list);
 	list_members(a, &members, DIFFERENCE_OF_STATE, &list);
-	if (list.count == o->list.count && !memcmp(list.item, o->list.item, list.count * sizeof(*list.item)))
+	if (are_equal(&list, &o->list))
 		return;
 	replace_list(a, &list, o->serial + 1);
 	checksum_send_soon(a);
@@ -165,21 +191,37 @@ void outvoted_put_field(const struct apply *a, bool has_checksum, struct buf *b)
 	buf_putc(b, ']');
 }
 
+static bool parse_field(const struct wire_value *field, struct outvoted_list *list, uint64_t *serial)
+{
+	struct wire_value element;
+	struct wire_walk walk;
+
+	if (field->kind != WIRE_OTHER || !wire_walk_init(&walk, field->json) || !wire_walk_next(&walk, &element) ||
+	    !wire_u64(&element, serial))
+		return false;
+	for (list->count = 0; wire_walk_next(&walk, &element); list->count++)
+		if (list->count == sizeof(list->item) / sizeof(*list->item) || !wire_u64(&element, &list->item[list->count]))
+			return false;
+	return true;
+}
+
 void apply_read_outvoted(struct apply *a, struct wire_text peer, const struct wire_value *field)
 {
 	struct outvoted_list list;
-	struct wire_value element;
-	struct wire_walk walk;
 	uint64_t serial;
 
-	if (field->kind != WIRE_OTHER || !wire_walk_init(&walk, field->json) || !wire_walk_next(&walk, &element) ||
-	    !wire_u64(&element, &serial))
+	if (!parse_field(field, &list, &serial))
 		return;
 	/* Two leaders may have given the same number to different lists. */
-	if (serial < a->outvoted.serial || (serial == a->outvoted.serial && !wire_text_is(peer, a->view->leader)))
-		return;
-	for (list.count = 0; wire_walk_next(&walk, &element); list.count++)
-		if (list.count == sizeof(list.item) / sizeof(*list.item) || !wire_u64(&element, &list.item[list.count]))
-			return;
-	replace_list(a, &list, serial);
+	if (serial > a->outvoted.serial || (serial == a->outvoted.serial && wire_text_is(peer, a->view->leader)))
+		replace_list(a, &list, serial);
+}
+
+void outvoted_load(struct apply *a, const struct wire_value *field)
+{
+	struct outvoted_list list;
+	uint64_t serial;
+
+	if (parse_field(field, &list, &serial))
+		replace_list(a, &list, serial);
 }

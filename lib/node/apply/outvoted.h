@@ -2,15 +2,18 @@
  * outvoted: the list of the members that are known to differ from an agreeing majority of the voters.
  *
  * Only a leader compares itself with every member, so it maintains the list.  It judges the entries (checksum.h) and the
- * states (comparison.h) separately.  A member stays listed until it agrees with a majority, or until all voters are compared
- * and no majority agrees.  Two majorities intersect, so some voter is not listed.  requests/handover.h has the consequences.
+ * states (comparison.h) separately.  A member stays listed until it agrees with a majority.  Two majorities intersect, so
+ * some voter is not listed.  If those voters leave, the others are released, because the cluster could never serve again.
+ *
+ * An outvoted node sends no snapshot, and lets the others start an election first.  requests/handover.h and
+ * requests/local_state.h have the consequences for clients.
  *
  * Every node passes the list on, with a serial number that each change increments:
  *
  *     {"type":"append_entries",...,"outvoted":[3,5177310042]}
  *
  * An item is the CRC-32C of a name, times two, plus the kind.  A list with items is in every message.  So a member that has
- * restarted receives it before it can win an election or confirm a read.  The list is not stored on the disk.
+ * restarted receives it before it can win an election or confirm a read.  Every node stores the list (mismatch_file.h).
  */
 #ifndef NODE_APPLY_OUTVOTED_H
 #define NODE_APPLY_OUTVOTED_H
@@ -44,5 +47,9 @@ void outvoted_turn(struct apply *);
 bool outvoted_needs_round(const struct apply *);
 /* Appends the field.  An empty list accompanies only a checksum. */
 void outvoted_put_field(const struct apply *, bool has_checksum, struct buf *message);
+/* Takes the list from that field, as this node has stored it. */
+void outvoted_load(struct apply *, const struct wire_value *field);
+/* In place of a stored list that is lost: lists this node, so that it has to be compared again. */
+void outvoted_suspect_self(struct apply *);
 
 #endif

@@ -33,6 +33,8 @@ bool cluster_has_version(const struct apply *a, uint32_t version)
 void apply_put_status(const struct apply *a, json_t *status)
 {
 	a->machine->status(a->machine_state, status);
+	if (a->mismatch_file.answers_differed)
+		json_object_set_new(status, "answers_differed", json_true());
 }
 
 uint64_t apply_visible_index(const struct apply *a, uint64_t index)

@@ -41,4 +41,5 @@ void apply_load_finished(struct apply *a)
 	a->snapshots.loaded_index = storage_last_index(a->storage);
 	if (a->replay_is_void || a->applied > later(a->snapshots.index, consensus_loaded_commit(a->consensus)))
 		snapshot_roll_back(a);
+	mismatch_file_load(a);
 }

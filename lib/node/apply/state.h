@@ -5,6 +5,7 @@
 #include "lib/node/apply/apply.h"
 #include "lib/node/apply/checksum.h"
 #include "lib/node/apply/comparison.h"
+#include "lib/node/apply/mismatch_file.h"
 #include "lib/node/apply/poison_command.h"
 #include "lib/node/apply/rewrite.h"
 #include "lib/node/apply/snapshot.h"
@@ -29,6 +30,7 @@ struct apply {
 	struct checksum checksum;
 	struct comparison comparison;
 	struct outvoted outvoted;
+	struct mismatch_file mismatch_file;
 	struct poison poison;
 };
 

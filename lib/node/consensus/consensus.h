@@ -64,6 +64,8 @@ struct consensus_hooks {
 	uint64_t (*visible_index)(struct node *, uint64_t index);
 	/* Query: see space_log_fits. */
 	bool (*log_fits)(struct node *, size_t bytes);
+	/* Query: see apply_member_is_outvoted. */
+	bool (*is_outvoted)(struct node *, const char *name);
 };
 
 struct consensus *consensus_new(const struct node_env *, const struct consensus_hooks *, struct storage *,
@@ -129,10 +131,15 @@ static inline uint64_t consensus_confirm_leadership(struct consensus *consensus)
 
 /* True if the network has reported that every other voter is down. */
 bool consensus_has_lost_all_voters(const struct consensus *);
-/* Starts to transfer the leadership to the named node, or for "" to the best one.  Returns false if that is refused. */
+
+#define CONSENSUS_TARGET_OUTVOTED "the named node cannot lead, because it is outvoted: its state differs from that of a majority"
+
+/* Starts to transfer the leadership to the named node, or for "" to the best one.  An outvoted node never gets it. */
+const struct outcome *consensus_try_transfer(struct consensus *, const char *name);
+/* The same.  Returns false if it is refused. */
 static inline bool consensus_transfer(struct consensus *consensus, const char *name)
 {
-	return !consensus_step(consensus, &(struct event){ .kind = EVENT_TRANSFER, .name = name })->refused;
+	return !consensus_try_transfer(consensus, name)->refused;
 }
 
 /* --- Each turn --- */

@@ -15,6 +15,8 @@
  * transfers earlier only if it has to hold new writes back, although a quorum has stored all entries.  If all disks are slow,
  * the quorum is still busy then, and the leader stays.
  *
+ * An outvoted node lets the others start an election first.  It must still be electable, because its log may be the longest.
+ *
  * None of this affects safety: it only delays ticks.
  */
 #include "lib/base/clock.h"
@@ -23,15 +25,19 @@
 
 #include <stdio.h>
 
-enum { NOTICES_PER_TIMEOUT = 4, IGNORED_TIMEOUTS = 3, EXCUSED_TIMEOUTS = 3, HELD_TIMEOUTS = 4 };
+enum { NOTICES_PER_TIMEOUT = 4, IGNORED_TIMEOUTS = 3, EXCUSED_TIMEOUTS = 3, HELD_TIMEOUTS = 4, OUTVOTED_TIMEOUTS = 3 };
 
 uint64_t consensus_tick_ns(const struct consensus *c)
 {
+	uint64_t tick_ns = later(c->view.tick_ns, c->timers.postponed_until_ns);
+
 	if (c->view.leads)
 		return c->view.tick_ns;
 	if (storage_is_stuck(c->storage))
 		return UINT64_MAX;
-	return later(c->view.tick_ns, c->timers.postponed_until_ns);
+	if (tick_ns != UINT64_MAX && c->hooks->is_outvoted(c->env->node, c->env->id))
+		return later(tick_ns, c->started_ns) + OUTVOTED_TIMEOUTS * c->env->options->election_max_ns;
+	return tick_ns;
 }
 
 /* --- Votes that wait for the disk --- */

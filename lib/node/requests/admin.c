@@ -13,6 +13,7 @@
 #include "lib/base/err.h"
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/joiner.h"
+#include "lib/node/requests/local_state.h"
 #include "lib/node/requests/preference.h"
 #include "lib/node/requests/progress.h"
 #include "lib/node/requests/read.h"
@@ -153,6 +154,7 @@ bool requests_receive_status(struct requests *r, const struct wire_line *line)
 	if (line->in_reply_to.kind == WIRE_ABSENT ||
 	    (!wire_text_is(line->type, "status_ok") && !wire_text_is(line->type, "error")))
 		return false;
+	local_state_receive_status(r, line);
 	r->admin->recheck |= joiner_receive_status(r->admin->joiners, line);
 	return true;
 }
@@ -238,8 +240,12 @@ static void pass_to_leader(struct requests *r, struct waiting *w, const char *na
 static void propose(struct requests *r, struct waiting *w, const char *name)
 {
 	enum admin_kind kind = kind_of(w);
-	const struct outcome *outcome = consensus_step(r->consensus, &(struct event){ .kind = kinds[kind].event, .name = name });
+	const struct outcome *outcome;
 
+	if (kind == ADMIN_TRANSFER)
+		outcome = consensus_try_transfer(r->consensus, name);
+	else
+		outcome = consensus_step(r->consensus, &(struct event){ .kind = kinds[kind].event, .name = name });
 	if (outcome->refused == REFUSED_NO_TARGET && *name) {
 		wait_fail(r, w, WIRE_ABORT, "the named node cannot lead: it cannot vote yet, or lacks the role");
 	} else if (outcome->why) {
@@ -272,6 +278,10 @@ static void advance_change(struct requests *r, struct waiting *w)
 	if (kind == ADMIN_TRANSFER && requests_transfers_for_priority(r))
 		return;
 	copy_name(w, name);
+	if (kind == ADMIN_TRANSFER && r->view->leads && !(w->key & BEGUN) && apply_member_is_outvoted(r->apply, name)) {
+		wait_fail_with(r, w, (struct wire_failure){ WIRE_ABORT, REASON_OUTVOTED, CONSENSUS_TARGET_OUTVOTED });
+		return;
+	}
 	/* Once its index is committed, a leave has happened or never will. */
 	if (kind == ADMIN_LEAVE && w->key & PROPOSED) {
 		if (r->view->commit < number_of(w))

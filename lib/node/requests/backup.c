@@ -13,6 +13,8 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/kit/snapshot_text.h"
+#include "lib/node/requests/handover.h"
+#include "lib/node/requests/local_state.h"
 #include "lib/node/requests/read.h"
 
 #include <inttypes.h>
@@ -29,7 +31,7 @@ enum {
 #define CHUNK_BYTES KNOB(BACKUP_CHUNK_BYTES, 1 << 18)
 static const uint64_t KEPT_NS = 60 * UINT64_C(1000000000);
 
-enum { BACKUP, OFFSET, STALE };        /* fields of a request */
+enum { BACKUP, OFFSET, STALE, ANY, FIELDS };        /* fields of a request */
 
 /* A file that is being read: `head`, the bytes from .. upto of a snapshot, and `tail`. */
 struct backup {
@@ -40,6 +42,7 @@ struct backup {
 	uint64_t from, upto, lines, checked;    /* lines: before the last record; checked: bytes given to `reader` */
 	uint64_t memory_bytes;          /* of the tail, and of a snapshot in memory */
 	bool is_sent;                   /* its last chunk has been sent */
+	bool is_for_any_node;           /* see local_state.h */
 	struct backup_reader *reader;
 };
 
@@ -236,6 +239,16 @@ static void wait_for_snapshot(struct requests *r, const struct origin *origin, s
 		   (struct wire_text){ (const char *)&before_ns, sizeof(before_ns) });
 }
 
+static bool refuse_if_unfit(struct requests *r, const struct origin *from)
+{
+	struct wire_failure refusal = local_state_refusal(r);
+
+	if (from->names_node || !refusal.text)
+		return false;
+	outbox_reply_failure(r->outbox, from, refusal, nullptr, 0);
+	return true;
+}
+
 /* A node whose state is not recent needs a leader, as for any other backup. */
 static void start_stale(struct requests *r, const struct origin *from, struct wire_text body)
 {
@@ -249,13 +262,31 @@ static void start_stale(struct requests *r, const struct origin *from, struct wi
 		outbox_reply_failure(r->outbox, from, refusal, nullptr, 0);
 }
 
+/* A client that has chosen this node itself, because only one node may run the request, sets "any":true. */
+static void start_backup(struct requests *r, const struct origin *origin, struct wire_text body, const struct wire_value field[FIELDS])
+{
+	struct origin from = *origin;
+
+	from.names_node &= !wire_true(&field[ANY]);
+	if (refuse_if_unfit(r, &from))
+		return;
+	if (!wire_true(&field[STALE]))
+		read_barrier(r, WAIT_CLASS_backups, &from, body);
+	else if (from.names_node || !local_state_await_poll(r, &from, body))
+		start_stale(r, &from, body);
+}
+
 static void continue_backup(struct requests *r, const struct origin *from, uint64_t number, uint64_t offset)
 {
-	for (size_t i = 0; i < r->backups->count; i++)
-		if (r->backups->backup[i].number == number) {
-			send_chunk(r, &r->backups->backup[i], from, offset);
-			return;
-		}
+	for (struct backup *b = r->backups->backup; b < r->backups->backup + r->backups->count; b++) {
+		if (b->number != number)
+			continue;
+		if (b->is_for_any_node && apply_is_outvoted(r->apply))
+			outbox_reply_failure(r->outbox, from, (struct wire_failure){ WIRE_ABORT, REASON_OUTVOTED, ERROR_OUTVOTED }, nullptr, 0);
+		else
+			send_chunk(r, b, from, offset);
+		return;
+	}
 	outbox_reply_error(r->outbox, from, WIRE_ABORT,
 			   "the backup is no longer available: the node restarted, the download was idle for a minute, "
 			   "or more than 4 backups were in progress");
@@ -295,7 +326,7 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 	struct backup *made;
 	int fd;
 
-	if (w->done)
+	if (w->done || refuse_if_unfit(r, &to))
 		return true;
 	if (apply_snapshot_status(r->apply).unsupported) {
 		outbox_reply_error(r->outbox, &to, WIRE_NOT_SUPPORTED, "the state machine does not provide snapshots");
@@ -322,6 +353,7 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 		return true;
 	}
 	made->memory_bytes = made->tail.len + (copy_bytes ? made->upto : 0);
+	made->is_for_any_node = !to.names_node;
 	send_chunk(r, made, &to, 0);
 	return true;
 }
@@ -356,12 +388,12 @@ static void close_class(struct requests *r)
 
 static bool receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
-	struct wire_value field[3];
+	struct wire_value field[FIELDS];
 	uint64_t number, offset = 0;
 
 	if (!wire_text_is(type, "backup"))
 		return false;
-	wire_body(WIRE_NAMES("backup", "offset", "stale"), body, field);
+	wire_body(WIRE_NAMES("backup", "offset", "stale", "any"), body, field);
 	if ((field[BACKUP].kind != WIRE_ABSENT && !wire_u64(&field[BACKUP], &number)) ||
 	    (field[OFFSET].kind != WIRE_ABSENT && !wire_u64(&field[OFFSET], &offset)))
 		outbox_reply_error(r->outbox, from, WIRE_MALFORMED,
@@ -371,10 +403,8 @@ static bool receive(struct requests *r, const struct origin *from, struct wire_t
 	else if (r->backups->queue.count >= NODE_CHANGES_MAX)
 		outbox_reply_unavailable(r->outbox, from, REASON_BUSY,
 					 "too many backup requests are pending on this node: the limit is 1000");
-	else if (wire_true(&field[STALE]))
-		start_stale(r, from, body);
 	else
-		read_barrier(r, WAIT_CLASS_backups, from, body);
+		start_backup(r, from, body, field);
 	return true;
 }
 

@@ -35,7 +35,7 @@ static bool accepts_writes(const struct requests *r)
 {
 	return view_can_propose(r->view) && !storage_is_backlogged(r->storage, write_batch(r).bytes) &&
 	       !space_is_freeing(r->space) && !reply_drop_is_running(r) && !has_too_many_uncommitted(r) &&
-	       !handover_distrusts_state(r);
+	       !apply_is_outvoted(r->apply);
 }
 
 /* A leader holds a read back while it holds an earlier write of that client. */
@@ -55,7 +55,9 @@ static void pass_to_leader(struct requests *r, const struct origin *from, struct
 static void dispatch_read(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
 	/* The reply to a stale read would be dropped while the output is backed up.  With a leader, the read can wait. */
-	if (!(outbox_is_backed_up(r->outbox) && *r->view->leader) && read_stale(r, from, body))
+	if (!(outbox_is_backed_up(r->outbox) && *r->view->leader) && read_stale(r, from, type, body))
+		return;
+	if (handover_refuse_if_overdue(r, from))
 		return;
 	/* A follower that cannot store entries would never reach the index of the read. */
 	if (space_is_stalled(r->space) && consensus_can_forward(r->consensus) && !from->forward)
@@ -84,6 +86,8 @@ static void defer_write(struct requests *r, const struct origin *from, struct wi
 {
 	bool follows_write = unrouted_has_write_of(r, from);
 
+	if (handover_refuse_if_overdue(r, from))
+		return;
 	unrouted_note_write(r, from);
 	if (accepts_writes(r) && !follows_write)
 		upgrade_wait_push(r, from, body);
@@ -100,7 +104,7 @@ static void dispatch_keep(struct requests *r, const struct origin *from, struct 
 	struct origin keep = *from;
 
 	keep.keep = true;
-	if (view_can_propose(r->view))
+	if (view_can_propose(r->view) && !apply_is_outvoted(r->apply))
 		lease_keep(r, &keep, body);
 	else
 		defer_write(r, &keep, body);
@@ -246,7 +250,7 @@ struct queue dispatch_unrouted(struct requests *r)
 	struct waiting **in_order;
 	size_t bytes = 0;
 
-	if (!unrouted_is_due(r) || (!accepts_writes(r) && !consensus_can_forward(r->consensus)))
+	if (!unrouted_is_due(r) || (!accepts_writes(r) && !consensus_can_forward(r->consensus) && !handover_is_overdue(r)))
 		return (struct queue){ 0 };
 	retried = unrouted_take_all(r);
 	/* A request that the leader has returned is queued behind later ones. */

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-enum { HOLD_TIMEOUTS = 5 };
+enum { HOLD_TIMEOUTS = 5, WITHDRAWN_TIMEOUTS = 10 };
 
 struct handover {
 	uint64_t epoch;                 /* in which this node leads while it is outvoted, or 0 */
@@ -15,18 +15,56 @@ struct handover {
 	uint64_t replied_after_ns;      /* a successor must have replied after this time */
 	uint32_t next_member;           /* the voters are tried in turn */
 	bool has_ended_watches;
+	uint64_t first_refusal_ns, last_refusal_ns;     /* of a series of refused snapshots; 0: there is none */
+	uint64_t withdrawn_until_ns;
 };
 
-bool handover_distrusts_state(const struct requests *r)
+/* --- Withdrawing --- */
+
+bool requests_is_withdrawn(const struct requests *r)
+{
+	return r->env->now_ns < r->handover->withdrawn_until_ns;
+}
+
+bool requests_may_send_snapshot(struct requests *r)
+{
+	struct handover *h = r->handover;
+	uint64_t now_ns = r->env->now_ns, timeout_ns = r->env->options->election_max_ns;
+
+	if (!apply_is_outvoted(r->apply))
+		return true;
+	if (requests_is_withdrawn(r) || consensus_can_forward(r->consensus))
+		return false;
+	if (!h->first_refusal_ns || now_ns - h->last_refusal_ns >= WITHDRAWN_TIMEOUTS * timeout_ns)
+		h->first_refusal_ns = now_ns;
+	h->last_refusal_ns = now_ns;
+	if (now_ns - h->first_refusal_ns >= HOLD_TIMEOUTS * timeout_ns)
+		h->withdrawn_until_ns = now_ns + WITHDRAWN_TIMEOUTS * timeout_ns;
+	return false;
+}
+
+/* --- Leading --- */
+
+bool handover_is_overdue(const struct requests *r)
 {
 	const struct handover *h = r->handover;
 
-	return apply_is_outvoted(r->apply) && (!r->view->leads || h->epoch != r->view->epoch || r->env->now_ns < h->hold_until_ns);
+	if (!apply_is_outvoted(r->apply))
+		return false;
+	return requests_is_withdrawn(r) || (r->view->leads && h->epoch == r->view->epoch && r->env->now_ns >= h->hold_until_ns);
 }
 
-static void extend_hold(struct requests *r)
+bool handover_refuse_if_overdue(struct requests *r, const struct origin *from)
 {
-	r->handover->hold_until_ns = r->env->now_ns + HOLD_TIMEOUTS * r->env->options->election_max_ns;
+	struct buf text = {};
+
+	if (!handover_is_overdue(r))
+		return false;
+	buf_printf(&text, "node '%s' is outvoted: its state differs from that of a majority, and no other node can take over the leadership%c",
+		   r->env->id, '\0');
+	outbox_reply_unavailable(r->outbox, from, REASON_OUTVOTED, text.at);
+	buf_release(&text);
+	return true;
 }
 
 static void try_next_successor(struct requests *r)
@@ -40,12 +78,10 @@ static void try_next_successor(struct requests *r)
 		uint32_t i = (h->next_member + tried) % standing.members.count;
 		const char *name = standing.members.member[i].name;
 
-		if (!standing.match[i] || standing.heard_ns[i] <= h->replied_after_ns || apply_member_is_outvoted(r->apply, name) ||
-		    !consensus_transfer(r->consensus, name))
+		if (!standing.match[i] || standing.heard_ns[i] <= h->replied_after_ns || !consensus_transfer(r->consensus, name))
 			continue;
 		h->next_member = i + 1;
 		h->replied_after_ns = now_ns;
-		extend_hold(r);
 		return;
 	}
 }
@@ -56,7 +92,7 @@ static void hand_over(struct requests *r)
 
 	if (h->epoch != r->view->epoch) {
 		h->epoch = r->view->epoch;
-		extend_hold(r);
+		h->hold_until_ns = r->env->now_ns + HOLD_TIMEOUTS * r->env->options->election_max_ns;
 		/* A client may have transferred the leadership to this node.  It would retry if it saw no result. */
 		h->replied_after_ns = later(r->env->now_ns, h->followed_ns + r->env->options->election_min_ns);
 	}
@@ -80,14 +116,14 @@ static void close_class(struct requests *r)
 static void turn(struct requests *r)
 {
 	struct handover *h = r->handover;
-	bool distrusts = handover_distrusts_state(r);
+	bool is_outvoted = apply_is_outvoted(r->apply);
 
-	if (distrusts && !h->has_ended_watches)
+	if (is_outvoted && !h->has_ended_watches)
 		watch_end_all(r);
-	h->has_ended_watches = distrusts;
+	h->has_ended_watches = is_outvoted;
 	if (!r->view->leads)
 		h->followed_ns = r->env->now_ns;
-	if (apply_is_outvoted(r->apply) && r->view->leads)
+	if (is_outvoted && r->view->leads)
 		hand_over(r);
 	else
 		h->epoch = 0;

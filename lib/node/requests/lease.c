@@ -33,7 +33,6 @@
 #include "lib/node/requests/lease.h"
 #include "lib/base/err.h"
 #include "lib/node/keys/lease.h"
-#include "lib/node/requests/handover.h"
 #include "lib/node/requests/overtake.h"
 #include "lib/node/requests/progress.h"
 #include "lib/node/requests/unrouted.h"
@@ -221,7 +220,7 @@ static void turn(struct requests *r)
 		cancel_round(l);
 		return;
 	}
-	if (!apply_keys(r->apply) || r->view->transferring || handover_distrusts_state(r))
+	if (!apply_keys(r->apply) || r->view->transferring || apply_is_outvoted(r->apply))
 		return;
 	/* A leader that was stopped, or was handing over, has missed keeps: that time does not count. */
 	if (l->timed_epoch == r->view->epoch && l->expiry_ns < now_ns && now_ns - l->expiry_ns > LATE_NS)
@@ -246,7 +245,7 @@ static uint64_t deadline(const struct requests *r)
 {
 	const struct lease_timers *l = r->lease_timers;
 
-	if (!view_can_propose(r->view) || l->timed_epoch != r->view->epoch || handover_distrusts_state(r))
+	if (!view_can_propose(r->view) || l->timed_epoch != r->view->epoch || apply_is_outvoted(r->apply))
 		return UINT64_MAX;
 	if (l->round && l->round_end_ns > r->env->now_ns)
 		return earlier(l->round_end_ns, l->expiry_ns);

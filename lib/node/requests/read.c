@@ -13,8 +13,8 @@
 #include "lib/base/err.h"
 #include "lib/node/kit/queue_senders.h"
 #include "lib/node/requests/forward.h"
-#include "lib/node/requests/handover.h"
 #include "lib/node/requests/held_read.h"
+#include "lib/node/requests/local_state.h"
 #include "lib/node/requests/progress.h"
 #include "lib/node/requests/unrouted.h"
 #include "lib/node/requests/write.h"
@@ -76,12 +76,28 @@ static void run_read(struct requests *r, const struct origin *from, struct wire_
 	reply->len = 0;
 }
 
-bool read_stale(struct requests *r, const struct origin *from, struct wire_text body)
+/* Returns true if a stale read for any node has been forwarded, refused or queued. */
+static bool divert_stale(struct requests *r, const struct origin *from, struct wire_text body)
 {
-	struct wire_value field[2];
+	struct wire_failure refusal = local_state_refusal(r);
+
+	if (!refusal.text)
+		return local_state_await_poll(r, from, body);
+	if (refusal.reason == REASON_OUTVOTED && consensus_can_forward(r->consensus))
+		forward_request(r, from, body);
+	else
+		outbox_reply_failure(r->outbox, from, refusal, nullptr, 0);
+	return true;
+}
+
+bool read_stale(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
+{
+	/* Clients such as kv-redis send a stale txn to the last leader that they know, and compute a write from its result. */
+	bool wants_this_node = from->names_node && !wire_text_is(type, "txn");
+	struct wire_value field[3];
 	struct wire_failure refusal = { 0 };
 
-	wire_body(WIRE_NAMES("stale", "stamp"), body, field);
+	wire_body(WIRE_NAMES("stale", "stamp", "probe"), body, field);
 	if (!wire_true(&field[0]))
 		return false;
 	/* Clients greet a node with a request for a stamp, and any old stamp is safe.  A new node merely lags. */
@@ -96,6 +112,8 @@ bool read_stale(struct requests *r, const struct origin *from, struct wire_text 
 		outbox_reply_failure(r->outbox, from, refusal, NULL, 0);
 		return true;
 	}
+	if (!wants_this_node && !wire_true(&field[1]) && !wire_true(&field[2]) && divert_stale(r, from, body))
+		return true;
 	r->env->counters->stale_reads++;
 	run_read(r, from, body);
 	return true;
@@ -104,7 +122,7 @@ bool read_stale(struct requests *r, const struct origin *from, struct wire_text 
 static void resume(struct requests *r, const struct origin *from, struct wire_text body, uint64_t index)
 {
 	(void)index;
-	if (!handover_distrusts_state(r)) {
+	if (!apply_is_outvoted(r->apply)) {
 		r->env->counters->reads++;
 		run_read(r, from, body);
 	} else if (consensus_can_forward(r->consensus)) {

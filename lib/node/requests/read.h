@@ -11,7 +11,7 @@ bool read_barrier_unordered(struct requests *, enum wait_class_number, const str
 /* True if a request of this client waits at the barrier. */
 bool read_waits_for_client(const struct requests *, struct wire_text client);
 /* Handles a read with "stale":true from the applied state.  False: the read has to pass the barrier. */
-bool read_stale(struct requests *, const struct origin *, struct wire_text body);
+bool read_stale(struct requests *, const struct origin *, struct wire_text type, struct wire_text body);
 
 /* Call once per turn.  Makes the new requests a batch, and starts to confirm the batches that need it. */
 void read_confirm(struct requests *);

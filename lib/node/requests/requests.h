@@ -131,4 +131,11 @@ bool requests_protocol_progresses(struct requests *);
 void requests_protocol_reply(struct requests *, uint64_t number, struct wire_text fields);
 void requests_protocol_error(struct requests *, uint64_t number, struct wire_failure);
 
+/* --- An outvoted node: see handover.h --- */
+
+/* Call it whenever the protocol wants to send a snapshot. */
+bool requests_may_send_snapshot(struct requests *);
+/* True while the messages of peers must be dropped. */
+bool requests_is_withdrawn(const struct requests *);
+
 #endif

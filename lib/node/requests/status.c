@@ -21,6 +21,9 @@ static void add_unless_empty(json_t *to, const char *name, json_t *value)
 	json_decref(value);
 }
 
+/* A follower replies to each heartbeat, so a shorter silence is normal. */
+enum { SILENT_HEARTBEATS = 3 };
+
 static json_t *followers(const struct requests *r, const struct standing *standing)
 {
 	json_t *all = json_object();
@@ -28,12 +31,15 @@ static json_t *followers(const struct requests *r, const struct standing *standi
 	for (uint32_t i = 0; i < standing->members.count; i++) {
 		const char *name = standing->members.member[i].name;
 		const char *obstacle = preference_obstacle(r, name);
+		uint64_t silent_ns = r->env->now_ns - standing->heard_ns[i];
 		json_t *follower;
 
 		if (!standing->match[i] || !strcmp(name, r->view->leader))
 			continue;
 		follower = json_object();
 		add(follower, "match_index", apply_visible_index(r->apply, standing->match[i] - 1));
+		if (silent_ns >= SILENT_HEARTBEATS * r->env->options->heartbeat_ns)
+			add(follower, "silent_ms", silent_ns / 1000000);
 		if (obstacle)
 			json_object_set_new(follower, "obstacle", json_string(obstacle));
 		json_object_set_new(all, name, follower);

@@ -113,7 +113,7 @@ bool wait_refuse_if_outside(struct requests *r, const struct origin *from)
 	if (consensus_is_outsider(r->consensus))
 		outbox_reply_failure(r->outbox, from, consensus_founding_obstacle(r->consensus), nullptr, 0);
 	else if (consensus_membership(r->consensus, r->env->id) == NOT_A_MEMBER)
-		outbox_reply_unavailable(r->outbox, from, REASON_NOT_MEMBER, "this node is not a member of a cluster: use another node");
+		outbox_reply_unavailable(r->outbox, from, REASON_NOT_MEMBER, ERROR_NOT_MEMBER);
 	else
 		return false;
 	return true;

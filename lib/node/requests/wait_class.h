@@ -24,6 +24,7 @@
 	X(upgrade_wait) \
 	X(client_shares) \
 	X(reply_drop) \
+	X(local_state) \
 	X(reads) \
 	X(held_reads) \
 	X(read_index) \
@@ -99,6 +100,7 @@ struct requests {
 
 /* The text of the indefinite error for a write that has timed out. */
 #define ERROR_NO_RESULT "the request timed out: it may have taken effect or may do so later"
+#define ERROR_NOT_MEMBER "this node is not a member of a cluster: use another node"
 
 /* These send the reply, and mark the request as done. */
 void wait_reply(struct requests *, struct waiting *, struct wire_text fields);

@@ -51,14 +51,14 @@ void watch_refuse_compacted(struct requests *r, const struct origin *to)
 
 void watch_refuse_outvoted(struct requests *r, const struct origin *to)
 {
-	outbox_reply_error(r->outbox, to, WIRE_UNAVAILABLE, ERROR_OUTVOTED ": watch at another node");
+	outbox_reply_unavailable(r->outbox, to, REASON_OUTVOTED, ERROR_OUTVOTED ": watch at another node");
 }
 
 void watch_abort(struct requests *r, struct watch *w)
 {
 	struct origin client = watch_origin(w);
 
-	if (handover_distrusts_state(r))
+	if (apply_is_outvoted(r->apply))
 		watch_refuse_outvoted(r, &client);
 	else
 		watch_refuse_compacted(r, &client);

@@ -157,9 +157,15 @@ static inline bool on_log_fits(struct node *n, size_t bytes)
 	return n->space ? space_log_fits(n->space, bytes) : !rig.disk_is_full;
 }
 
+static inline bool on_is_outvoted(struct node *n, const char *name)
+{
+	return n->apply && apply_member_is_outvoted(n->apply, name);
+}
+
 static const struct consensus_hooks recording_consensus_hooks = {
 	.stepped = on_stepped, .cluster_id_changed = on_cluster_id_changed,
 	.snapshot_is_pending = on_snapshot_is_pending, .visible_index = on_visible_index, .log_fits = on_log_fits,
+	.is_outvoted = on_is_outvoted,
 };
 
 static inline void on_state_changed(struct node *n)
