@@ -63,7 +63,7 @@ static const struct {
 	{ "release", .examples = "kv lease task --ttl 1m\nkv release task" },
 	{ "leases", "kv lock report -- kv leases",
 	  "The columns are the name, the kind, the holder, the waiters, the remaining time and the bound keys." },
-	{ "health", .examples = "kv health\nkv health --json | jq -r .leader" },
+	{ "health", .examples = "kv health\nkv health --fail-if-degraded\nkv health --json | jq -r .leader" },
 	{ "status", .examples = "kv status\nkv status --to n1 --json" },
 	{ "wait", .examples = "kv wait leader\nkv wait caught-up n2" },
 	{ "join", "kv net start n4\nkv join n4\nkv status",

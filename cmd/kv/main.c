@@ -25,7 +25,7 @@ enum option {
 	OPT_TO = 256, OPT_RAW, OPT_JSON, OPT_JSON_KEYS, OPT_STALE, OPT_CREATE, OPT_WATCH,
 	OPT_FROM, OPT_BINARY, OPT_INDEX, OPT_PREFIX, OPT_ALL, OPT_LEASE, OPT_TTL, OPT_WAIT, OPT_EXEC, OPT_SINCE,
 	OPT_SESSIONS, OPT_OPERATIONS, OPT_IF, OPT_LEASE_ID, OPT_MIN_HOLD, OPT_INITIAL, OPT_CHECK,
-	OPT_CONFLICT_EXIT_CODE, OPT_DEBOUNCE, OPT_KEYS,
+	OPT_CONFLICT_EXIT_CODE, OPT_DEBOUNCE, OPT_KEYS, OPT_FAIL_IF_DEGRADED,
 };
 
 static const struct opt options[] = {
@@ -73,6 +73,8 @@ static const struct opt options[] = {
 	{ OPT_SINCE, "since", "INDEX", "wait-for: wait for a change after this index", OPT_TEXT, NULL, NULL },
 	{ OPT_CHECK, "check", NULL, "backup: verify FILE without a cluster, and print its index and number of keys",
 	  OPT_TEXT, NULL, NULL },
+	{ OPT_FAIL_IF_DEGRADED, "fail-if-degraded", NULL, "health: exit with status 1 if a voter is down or unreachable", OPT_TEXT,
+	  NULL, NULL },
 	{ OPT_WATCH, "watch", NULL, "status: repeat every second", OPT_TEXT, NULL, NULL },
 	{ 'o', "output", "FILE", "write results to FILE (default: standard output; with -s -, standard error)",
 	  OPT_FILE, NULL, NULL },
@@ -122,7 +124,7 @@ static const struct verb {
 	{ { "leases", "[PREFIX]", "print the leases and locks whose names start with PREFIX", "json", "locks timetolive", NULL },
 	  command_leases, 0, 1, NULL },
 
-	{ { "health", "", "check that the cluster serves reads and writes, and that its replicas agree", "json",
+	{ { "health", "", "check that the cluster serves reads and writes, and that its replicas agree", "json fail-if-degraded",
 	    "ping healthcheck", "Cluster" }, command_health, 0, 0, NULL },
 	{ { "status", "", "print the state of each node", "json watch", "members member-list nodes peers info endpoint ps",
 	    NULL }, command_status, 0, 0, NULL },
@@ -298,6 +300,7 @@ static void take_option(struct setup *s, const struct opt_state *o, int id)
 	case OPT_OPERATIONS: s->command.operations = true; break;
 	case OPT_IF: s->command.condition = opt_last(o, s->command.condition); break;
 	case OPT_KEYS: s->command.keys = true; break;
+	case OPT_FAIL_IF_DEGRADED: s->command.fails_if_degraded = true; break;
 	case OPT_CHECK: s->command.check = true; break;
 	case OPT_INITIAL: s->command.initial = true; break;
 	case OPT_EXEC: s->command.exec = opt_last(o, s->command.exec); break;

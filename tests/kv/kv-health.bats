@@ -80,10 +80,10 @@ fake() {
 	network s -n 3 -- "$node" --data '{id}'
 	roles
 	kv net pause "$one"
-	expect 0 "healthy: leader n.; down: $one"
+	expect 0 "degraded: leader n.; down: $one"
 	kv net resume "$one"
 	kv net isolate "$leader"
-	expect 0 "healthy: leader ($one|$two); lagging: $leader"
+	expect 0 "degraded: leader ($one|$two); unreachable: $leader"
 	expect 1 'unhealthy: no write committed within 300ms.*' -t 300ms --to "$leader"
 	kv net crash "$one"
 	expect 1 "unhealthy: no write committed within 300ms.*; down: $one.*" -t 300ms
@@ -131,7 +131,7 @@ fake() {
 	expect 0 '\{"healthy":true,"groups":\{"a":.*"b":.*' --json -s unix:nowhere,unix:else
 	kv net crash a.3
 	kv net crash b.1
-	expect 0 'healthy: leader a.[12]; down: a.3' --to a
+	expect 0 'degraded: leader a.[12]; down: a.3' --to a
 	expect 1 'unhealthy: no reply from unix:s within 300ms.*' -t 300ms --to b
 }
 

@@ -211,8 +211,8 @@ kv: input: no line from 51 on is stored: only keys that are strings or whole num
 	run -4 kv status
 	assert_line '{"group":"a","id":"n2","error":"no answer within 1s"}'
 	run -0 kv health
-	assert_line --index 0 'healthy: all groups serve their keys'
-	assert_line --regexp '^group a: healthy: .*down: .*n2'
+	assert_line --index 0 'degraded: all groups serve their keys'
+	assert_line --regexp '^group a: degraded: .*down: .*n2'
 	command kv -s unix:b -t "${patience}s" net crash n1
 	blames_b() { run -1 kv -t 1s health --json && jq -e '[.healthy, .groups.b.healthy] == [false, false]' <<<"$output"; }
 	eventually blames_b

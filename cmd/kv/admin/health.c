@@ -1,5 +1,5 @@
 /*
- * health: proves that a cluster commits a write and confirms a read, and finds the members that are down or lagging.
+ * health: proves that a cluster commits a write and confirms a read, and finds the members that are down, unreachable or lagging.
  *
  * A status proves nothing, because a deposed leader still reports that it leads.  The write probe is a request that the
  * state machine rejects after it is committed: a cas of a random key or, for --machine, the second command of a session
@@ -11,11 +11,14 @@
 #include "cmd/kv/admin/health.h"
 #include "cmd/kv/admin/census.h"
 #include "cmd/kv/admin/health_hosts.h"
+#include "cmd/kv/admin/health_identity.h"
+#include "cmd/kv/admin/health_replicas.h"
 #include "lib/client/exits.h"
 
 #include <string.h>
 
 enum { ATTEMPTS_MAX = 128 };            /* the intervals grow, so these last for more than a day */
+enum { SILENT_MS = 500 };               /* half of the time that a member has to acknowledge the probe */
 enum msg_id { STATUS = 1, MEMBER_STATUS, WRITE, READ };
 
 static const uint64_t RETRY_NS = 500 * MS_NS, POLL_MAX_NS = 100 * MS_NS;
@@ -34,24 +37,51 @@ struct health {
 	bool machine;                   /* the nodes run a --machine program, whose reads are commands too */
 	bool named, hidden;             /* a member has replied to its name; none can, as behind another netfault */
 	bool is_router;                 /* the last error shows that the server leads to several groups */
+	struct identity_check identity;
+	uint64_t ended_ns;              /* when the probes ended */
 	char why[CLIENT_TEXT_BYTES];    /* the last error */
 	enum wire_reason reason;
 };
 
-/* Returns "down", "lagging" or "".  The leader's match index also shows a follower that cannot flush its log. */
+/* A leader of the previous release reports no silence.  A member that is cut off then shows it by having no leader. */
+static bool is_cut_off(const struct health *h, const struct census_node *n, const json_t *follower)
+{
+	if (!census_leads(h->view) || n == h->view)
+		return false;
+	if (json_integer_value(json_object_get(follower, "silent_ms")) >= SILENT_MS)
+		return true;
+	return n && n->status && !json_equal(json_object_get(n->status, "leader"), json_object_get(h->view->status, "leader"));
+}
+
+/* Returns "down", "unreachable", "lagging" or "".  The leader's match index also shows a follower that cannot flush its log. */
 static const char *trouble(const struct health *h, const char *name)
 {
 	const struct census_node *n = census_find(&h->all, name);
 	const json_t *follower = json_object_get(json_object_get(h->view->status, "followers"), name);
 	const json_t *match = h->settled ? json_object_get(follower, "match_index") : nullptr;
 	bool acked = match && json_integer_value(match) >= h->target;
-	bool replies = n && n->status && monotonic_ns() < n->heard_ns + CENSUS_PATIENCE_NS;
+	bool replies = n && n->status && (h->ended_ns ? h->ended_ns : monotonic_ns()) < n->heard_ns + CENSUS_PATIENCE_NS;
 	/* A follower may learn only from the next heartbeat that the last entry is committed. */
 	bool behind = replies && census_number(n, "last_applied") < h->target - 1;
 
 	if (!replies && !acked && !h->hidden)
 		return "down";
+	if (!acked && is_cut_off(h, n, follower))
+		return "unreachable";
 	return behind || (match && !acked) ? "lagging" : "";
+}
+
+static bool misses_voter(const struct health *h)
+{
+	size_t voters = json_array_size(json_object_get(h->view->status, "voters"));
+
+	for (size_t i = 0; i < voters && census_member(h->view, i); i++) {
+		const char *label = trouble(h, census_member(h->view, i));
+
+		if (!strcmp(label, "down") || !strcmp(label, "unreachable"))
+			return true;
+	}
+	return false;
 }
 
 /* True if waiting longer cannot improve the result. */
@@ -147,8 +177,8 @@ static void take(struct health *h, const struct wire_line *reply)
 	}
 }
 
-/* Appends "; LABEL: n2, n3" to the line and sets the same field, for the members that have this trouble. */
-static void report_members(const struct health *h, const char *label, struct buf *line, json_t *object)
+/* Appends "; LABEL: n2, n3" to the line for the members that have this trouble, and returns their names. */
+static json_t *report_members(const struct health *h, const char *label, struct buf *line)
 {
 	json_t *names = json_array();
 
@@ -158,7 +188,7 @@ static void report_members(const struct health *h, const char *label, struct buf
 		buf_printf(line, json_array_size(names) ? ", %.0s%s" : "; %s: %s", label, census_member(h->view, i));
 		json_array_append_new(names, json_string(census_member(h->view, i)));
 	}
-	json_object_set_new(object, label, names);
+	return names;
 }
 
 /* Appends the running nodes that were started as members, but have never joined. */
@@ -240,29 +270,6 @@ static void report_memory(const struct health *h, struct buf *line, json_t *obje
 	if (json_array_size(low))
 		json_object_set(object, "memory_low", low);
 	json_decref(low);
-}
-
-/* Describes the pairs of nodes whose entries or states differ.  False: no node reports any. */
-static bool report_differences(const struct health *h, struct buf *line)
-{
-	size_t pairs = 0;
-
-	for (const struct census_node *n = h->all.node; n < h->all.node + h->all.nodes; n++) {
-		const char *name;
-		json_t *index;
-
-		json_object_foreach(json_object_get(n->status, "differs"), name, index) {
-			const struct census_node *peer = census_find(&h->all, name);
-			bool peer_first = strverscmp(name, n->name) < 0;
-
-			if (peer_first && peer && json_object_get(json_object_get(peer->status, "differs"), n->name))
-				continue;
-			buf_printf(line, "%s%s and %s at or before index %" JSON_INTEGER_FORMAT,
-				   pairs++ ? ", " : "replicas differ: ", peer_first ? name : n->name,
-				   peer_first ? n->name : name, json_integer_value(index));
-		}
-	}
-	return pairs > 0;
 }
 
 static bool has_applied_up_to(const struct census_node *n, json_int_t index)
@@ -359,14 +366,38 @@ static void report_lease_shares(const struct health *h, struct buf *line, json_t
 	json_object_set_new(object, "lease_limited_clients", json_integer(clients));
 }
 
+/* Describes the first reason why the cluster is unhealthy even if it serves.  False: there is none. */
+static bool report_defect(const struct health *h, struct buf *line)
+{
+	return health_identity_find_defect(&h->identity, line) || health_replicas_find_defect(&h->all, line) ||
+	       report_outdated(h, line) || report_repair(h, line) || report_other_members(h, line) ||
+	       report_exhausted_leases(h, line) || report_refused_clients(h, line) ||
+	       (h->healthy && health_hosts_find_defect(&h->all, h->view, line));
+}
+
+static void report_notes(const struct health *h, struct buf *line, json_t *object)
+{
+	json_t *down = report_members(h, "down", line);
+	json_t *unreachable = report_members(h, "unreachable", line);
+
+	json_object_set_new(object, "down", down);
+	json_object_set_new(object, "lagging", report_members(h, "lagging", line));
+	health_replicas_report(&h->all, line, object);
+	health_hosts_report(&h->all, h->view, line, object);
+	report_lease_shares(h, line, object);
+	report_outsiders(h, line, object);
+	report_memory(h, line, object);
+	report_disks(h, line, object);
+	report_exits(h, line, object);
+	json_object_set_new(object, "unreachable", unreachable);
+}
+
 static json_t *report(const struct health *h, struct buf *line)
 {
 	const struct command *c = h->command;
 	const char *leader = h->healthy ? json_string_value(json_object_get(h->view->status, "leader")) : nullptr;
 	const char *why = *h->why || h->view ? h->why : h->current->why;
-	bool has_defect = report_differences(h, line) || report_outdated(h, line) || report_repair(h, line) ||
-			  report_other_members(h, line) || report_exhausted_leases(h, line) || report_refused_clients(h, line) ||
-			  (h->healthy && health_hosts_find_defect(&h->all, h->view, line));
+	bool has_defect = report_defect(h, line);
 	bool healthy = h->healthy && !has_defect;
 	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
 
@@ -387,17 +418,13 @@ static json_t *report(const struct health *h, struct buf *line)
 	if (h->hidden && !census_leads(h->view)) {
 		buf_puts(line, "; members not checked");
 	} else if (h->view) {
-		report_members(h, "down", line, object);
-		report_members(h, "lagging", line, object);
-		health_hosts_report(&h->all, h->view, line, object);
-		report_lease_shares(h, line, object);
-		report_outsiders(h, line, object);
-		report_memory(h, line, object);
-		report_disks(h, line, object);
-		report_exits(h, line, object);
+		report_notes(h, line, object);
 	} else if (c->json) {
 		report_exits(h, line, object);
 	}
+	health_identity_report(&h->identity, object);
+	if (h->view)
+		json_object_set_new(object, "degraded", json_boolean(healthy && misses_voter(h)));
 	return object;
 }
 
@@ -438,12 +465,18 @@ json_t *health_check(struct command *c, struct buf *text)
 
 	h->command = c;
 	run_probes(h);
-	if (h->is_router)
+	h->ended_ns = monotonic_ns();
+	if (h->is_router) {
 		buf_puts(text, h->why);
-	else
+	} else {
+		health_identity_compare(&h->identity, &h->all, h->view);
+		if (h->healthy)
+			health_identity_search(&h->identity, c, h->current);
 		verdict = report(h, text);
+	}
 	for (size_t i = 0; i < h->attempts; i++)
 		client_release(&h->client[i]);
+	health_identity_release(&h->identity);
 	census_release(&h->all);
 	free(h);
 	return verdict;

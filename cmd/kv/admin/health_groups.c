@@ -7,8 +7,15 @@ static bool is_healthy(const json_t *verdict)
 	return json_is_true(json_object_get(verdict, "healthy"));
 }
 
+static bool is_degraded(const json_t *verdict)
+{
+	return json_is_true(json_object_get(verdict, "degraded"));
+}
+
 static const char *word_of(const json_t *verdict)
 {
+	if (is_degraded(verdict))
+		return "degraded";
 	return is_healthy(verdict) ? "healthy" : "unhealthy";
 }
 
@@ -65,6 +72,7 @@ static json_t *check_groups(const struct command *c, struct buf *text, struct bu
 {
 	struct shards all = {};
 	json_t *groups, *verdict;
+	bool has_degraded = false;
 
 	if (!shards_fetch(&all, c))
 		die(EXIT_USAGE, "cannot check health: %.*s; check each group with --to GROUP", (int)text->len, text->at);
@@ -77,11 +85,12 @@ static json_t *check_groups(const struct command *c, struct buf *text, struct bu
 		verdict = check_group(c, all.shard[i].group, lines);
 		if (!is_healthy(verdict))
 			buf_printf(text, "%s%s", text->len ? ", " : "failing groups: ", all.shard[i].group);
+		has_degraded |= is_degraded(verdict);
 		json_object_set_new(groups, all.shard[i].group, verdict);
 	}
 	if (!text->len)
 		await_markers(c, &all, text);
-	verdict = json_pack("{s:b, s:o}", "healthy", !text->len, "groups", groups);
+	verdict = json_pack("{s:b, s:o, s:b}", "healthy", !text->len, "groups", groups, "degraded", !text->len && has_degraded);
 	if (text->len)
 		json_object_set_new(verdict, "error", json_stringn(text->at, text->len));
 	else
@@ -94,11 +103,12 @@ void command_health(struct command *c)
 {
 	struct buf text = {}, lines = {};
 	json_t *verdict = health_check(c, &text);
-	enum exit_status status;
+	enum exit_status status = EXIT_DONE;
 
 	if (!verdict)
 		verdict = check_groups(c, &text, &lines);
-	status = is_healthy(verdict) ? EXIT_DONE : EXIT_NO;
+	if (!is_healthy(verdict) || (c->fails_if_degraded && is_degraded(verdict)))
+		status = EXIT_NO;
 	if (c->json) {
 		command_print_object(json_incref(verdict));
 	} else {

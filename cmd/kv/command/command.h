@@ -25,6 +25,7 @@ struct command {
 	bool patient;                   /* nobody gave a time: see command_give_time */
 	char own_timeout[DURATION_BYTES];
 	bool raw, json, json_keys, stale, create, watch, binary, index, all, sessions, operations, initial, check, keys;
+	bool fails_if_degraded;
 	const char *from;               /* of put: a file; of watch: an index; or NULL */
 	const char *prefix, *lease, *exec, *since, *condition;  /* or NULL */
 	const char *lease_id;           /* or NULL */
