@@ -290,6 +290,8 @@ void call_answered(struct node *n, const char *line, size_t len)
 
 	if (n->history != history || has_type(body, "init_ok"))
 		return;
+	if (!strcmp(client, "c0") && mistake_excuses_init_error(n))
+		return;
 	if (world.rolled_back) {
 		rollback_answered(n, body, client);
 	} else if (has_type(body, "event") || (c && has_type(c->request, "watch") && !is_bad(c))) {

@@ -177,6 +177,8 @@ static void adjust_to_mistakes(void)
 		return;
 	with.foreign_files |= !has_kind;
 	with.members |= with.forgotten_joins;
+	/* Fragments hide a foreign value in a message. */
+	with.fragments &= draw_chance(30) || forced_on.fragments;
 	with.in_memory = with.machine = with.quorums = with.other_quorums = with.grid = with.roles = with.absent = false;
 	with.any_loss = with.rivals = with.anew = with.restore = with.deletions = with.stranding = with.long_run = false;
 	with.full_disks = with.small_volumes = with.outgrown = with.tiny_memory = with.slow_disk = with.floods = false;

@@ -2,7 +2,7 @@
  * What a node must not do after a mistake (mistake.h), beyond what the model checks:
  *
  * - It sends no foreign value to a client or a peer.
- * - It does not delete, change or move a file with foreign data.
+ * - It does not delete or change a file with foreign data, or move it among the files that it deletes after a rejoin.
  * - It does not serve from the directory of a peer.
  * - It does not vote as an initial member if its list of initial members differs.
  *
@@ -15,7 +15,7 @@ void mistake_judge_files(struct node *n)
 	const struct mistake *m = mistake_of(n);
 
 	for (struct copied_file *copy = m->copy; copy < m->copy + m->copies && !is_stranger(n); copy++) {
-		if (!copy->must_remain || mistake_copy_is_unchanged(n, copy))
+		if (!copy->must_remain || mistake_copy_remains(n, copy))
 			continue;
 		copy->must_remain = false;
 		found(text_of("a %s node removes a foreign %s", m->life ? "running" : "starting",

@@ -121,6 +121,22 @@ bool mistake_excuses_exit(struct node *n, int status)
 	return true;
 }
 
+static void discard_refused_directory(void *arg)
+{
+	struct node *n = arg;
+
+	if (mistake_of(n)->stored_list && !mistake_is_pending(n))
+		mistake_discard_directory(n, 10 * MS);
+}
+
+bool mistake_excuses_init_error(struct node *n)
+{
+	if (!mistake_of(n)->stored_list && !mistake_is_pending(n))
+		return false;
+	after(0, discard_refused_directory, n);
+	return true;
+}
+
 static bool awaits_correction(void)
 {
 	EACH_NODE(n, world.all)

@@ -47,6 +47,7 @@ struct mistake {
 	unsigned life;                  /* of the process that ran during the mistake, or 0 */
 	struct copied_file *copy;
 	size_t copies, copy_room;
+	uint64_t manifest_hash;         /* after the copy */
 	uint64_t entries;               /* history->top at the mistake */
 	struct node before;             /* what the conductor knew of the node's own directory */
 
@@ -76,7 +77,8 @@ void mistake_swap_directories(struct node *, uint64_t off_ns, struct node *other
 void mistake_unmount(struct node *, uint64_t off_ns);
 /* The node must be down. */
 void mistake_undo_directory(struct node *, uint64_t off_ns);
-bool mistake_copy_is_unchanged(const struct node *, const struct copied_file *);
+/* True if the directory has the file as it was copied. The node may have added .foreign to its name. */
+bool mistake_copy_remains(const struct node *, const struct copied_file *);
 /* True if an initial member other than this one has not lost its directory. */
 bool mistake_leaves_survivor(const struct node *);
 
@@ -92,9 +94,14 @@ void stranger_begin(struct node *, bool has_quorum);
 void stranger_note_directory(struct node *);
 
 /* --- other_cluster.c --- */
+struct other_cluster {
+	uint64_t id;
+	uint64_t inherited_index;       /* of the backup from which it was restored, or 0 */
+};
+
 const char *other_cluster_directory(const struct node *);
 /* The nodes that have a directory there. */
 nodeset other_cluster_nodes(void);
-uint64_t other_cluster_id(void);
+struct other_cluster other_cluster(void);
 
 #endif

@@ -41,9 +41,25 @@ static uint64_t hash_of_file(const char *path)
 	return hash;
 }
 
-bool mistake_copy_is_unchanged(const struct node *n, const struct copied_file *copy)
+static uint64_t hash_of_manifest(const struct node *n)
+{
+	return hash_of_file(path_in(n->name, "manifest"));
+}
+
+static bool copy_is_unchanged(const struct node *n, const struct copied_file *copy)
 {
 	return hash_of_file(path_in(n->name, copy->name)) == copy->hash;
+}
+
+bool mistake_copy_remains(const struct node *n, const struct copied_file *copy)
+{
+	glob_t files = directory_files(n->name, text_of("%s{,.foreign*}", copy->name));
+	bool remains = false;
+
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		remains |= hash_of_file(files.gl_pathv[i]) == copy->hash;
+	globfree(&files);
+	return remains;
 }
 
 /* --- Making a mistake --- */
@@ -154,6 +170,7 @@ void mistake_copy_files(struct node *n, uint64_t off_ns, const struct node *sour
 		mistake_of(n)->directory = DIRECTORY_IS_RIGHT;
 		return;
 	}
+	mistake_of(n)->manifest_hash = hash_of_manifest(n);
 	repair_note_damage(n);
 	n->must_refuse = false;
 	n->damaged_ns = NEVER;
@@ -292,7 +309,7 @@ static void remove_foreign_files(struct node *n)
 	const struct mistake *m = mistake_of(n);
 
 	for (const struct copied_file *copy = m->copy; copy < m->copy + m->copies; copy++)
-		if (m->is_foreign && mistake_copy_is_unchanged(n, copy))
+		if (m->is_foreign && copy_is_unchanged(n, copy))
 			unlink(path_in(n->name, copy->name));
 	n->damaged = m->has_overwritten;
 }
@@ -300,13 +317,15 @@ static void remove_foreign_files(struct node *n)
 static void undo_copy(struct node *n, uint64_t off_ns)
 {
 	const struct mistake *m = mistake_of(n);
+	/* A start can accept a peer's snapshot, and then end before it serves. */
+	bool has_accepted = m->has_served || (!m->is_foreign && hash_of_manifest(n) != m->manifest_hash);
 
 	if (m->has_served && (is_stranger(n) || (m->life && m->has_overwritten))) {
 		repair_replace_directory(n, off_ns);
 	} else if (is_stranger(n)) {
 		move_directory(own_path(n), n->name);
 		note_own_directory(n);
-	} else if (m->has_served) {
+	} else if (has_accepted) {
 		remove_foreign_files(n);
 	} else {
 		put_back_own_files(n);

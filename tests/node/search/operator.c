@@ -178,7 +178,7 @@ static void add_options(struct arguments *a, const struct node *n)
 		add(a, "--metrics", text_of("%s.prom", n->name));
 	if (set.lease_reads)
 		add(a, "--lease-reads", nullptr);
-	if (!set.wait_for_all && !set.paxos)
+	if (!waits_for_all())
 		add(a, "--start-with-majority", nullptr);
 }
 
@@ -309,7 +309,7 @@ static void keep_apart(nodeset survivors, uint64_t ns)
 }
 
 /*
- * Empty first members found a cluster of their own if none of the others is left. Without --wait-for-all, a majority of
+ * Empty first members found a cluster of their own if none of the others is left. With --start-with-majority, a majority of
  * them also does so unless a survivor replies within two seconds. The operator avoids exactly these two cases.
  * A node with the marker founds nothing, so it does not count.
  */

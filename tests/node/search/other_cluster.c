@@ -22,7 +22,7 @@ constexpr uint64_t TIME_LIMIT_NS = 60 * SECOND;
 constexpr uint64_t SEED_OFFSET = UINT64_C(1) << 36;     /* gives it another id and other incarnations */
 constexpr uint64_t WRITES_PER_REGISTER = 8;
 
-static uint64_t cluster_id;
+static struct other_cluster result;
 
 /* --- In the child --- */
 
@@ -95,7 +95,7 @@ static void choose_settings(void)
 }
 
 [[noreturn]]
-static void run_child(int id_fd)
+static void run_child(int result_fd)
 {
 	const struct settings plan = set;
 
@@ -115,7 +115,8 @@ static void run_child(int id_fd)
 	EACH_NODE(n, plan.other_snapshot ? world.all : 0)
 		complete_request(n, "snapshot", "");
 	run_for(100 * MS);
-	(void)!write(id_fd, &history->id, sizeof(history->id));
+	result = (struct other_cluster){ history->id, history->inherited_index };
+	(void)!write(result_fd, &result, sizeof(result));
 	run_end();
 }
 
@@ -135,10 +136,10 @@ void other_cluster_run(void)
 		run_child(ends[1]);
 	close(ends[1]);
 	waitpid(child, nullptr, 0);
-	if (read(ends[0], &cluster_id, sizeof(cluster_id)) != sizeof(cluster_id))
+	if (read(ends[0], &result, sizeof(result)) != sizeof(result))
 		die(EXIT_SYSTEM, "the other cluster has failed");
 	close(ends[0]);
-	tell("the other cluster has the id %" PRIu64, cluster_id);
+	tell("the other cluster has the id %" PRIu64, result.id);
 }
 
 const char *other_cluster_directory(const struct node *n)
@@ -153,7 +154,7 @@ nodeset other_cluster_nodes(void)
 	return (1U << (set.other_first ? set.other_first : set.first)) - 1;
 }
 
-uint64_t other_cluster_id(void)
+struct other_cluster other_cluster(void)
 {
-	return cluster_id;
+	return result;
 }

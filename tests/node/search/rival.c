@@ -1,6 +1,6 @@
 /*
  * A second cluster beside the first one. Most initial members lose their directories and found it, which the manual
- * allows in Raft without --wait-for-all, and in Paxos with a wrong --founding. The survivors must keep their log, and
+ * allows in Raft with --start-with-majority, and in Paxos with a wrong --founding. The survivors must keep their log, and
  * the two clusters must not get one id. Nothing else is promised, so the run ends after that.
  */
 #include "tests/node/search/judge.h"

@@ -7,6 +7,7 @@
 #include "tests/node/search/mistake.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 enum { IDS_MAX = 64 };
 
@@ -39,14 +40,19 @@ void stranger_begin(struct node *n, bool has_quorum)
 	mistake_of(n)->was_stranger = true;
 }
 
-static bool has_data_of(const struct node *n, uint64_t id)
+/* Snapshots up to the index `ignored` do not count. */
+static bool has_data_of(const struct node *n, uint64_t id, uint64_t ignored)
 {
 	glob_t files = directory_files(n->name, "{*.log,*.snapshot}");
 	const char *text = text_of("%" PRIu64, id);
 	bool has = false;
 
-	for (size_t i = 0; i < files.gl_pathc && id && !has; i++)
-		has = directory_file_has(files.gl_pathv[i], text);
+	for (size_t i = 0; i < files.gl_pathc && id && !has; i++) {
+		const char *path = files.gl_pathv[i];
+		bool is_ignored = strstr(path, ".snapshot") && strtoull(strchr(path, '/') + 1, nullptr, 10) <= ignored;
+
+		has = !is_ignored && directory_file_has(path, text);
+	}
 	globfree(&files);
 	return has;
 }
@@ -57,7 +63,8 @@ void stranger_note_directory(struct node *n)
 
 	if (!mistake_is_pending(n) || m->directory == DIRECTORY_IS_RIGHT || !m->is_foreign || is_stranger(n))
 		return;
-	if (has_data_of(n, history->id) || !has_data_of(n, other_cluster_id()))
+	/* A cluster that inherits entries may rightly have an old snapshot of another cluster. */
+	if (has_data_of(n, history->id, other_cluster().inherited_index) || !has_data_of(n, other_cluster().id, 0))
 		return;
 	m->before = *n;
 	stranger_begin(n, false);

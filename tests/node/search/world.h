@@ -370,6 +370,8 @@ void mistake_note_start(struct node *);
 void mistake_forget_directory(struct node *);
 /* True if the node has refused a mistake. The operator has then reacted. */
 bool mistake_excuses_exit(struct node *, int status);
+/* The same, if the node has replied to `init` with an error. */
+bool mistake_excuses_init_error(struct node *);
 /* Undoes all mistakes. */
 void mistakes_end(void);
 void stranger_note(struct node *, const struct report *);
