@@ -197,10 +197,13 @@ static int check_segments(const struct survey *survey, struct store_report *repo
 
 	for (size_t i = 0; i < survey->count && reference->label; i++) {
 		const struct marks *file = &survey->file[i];
-		bool is_same_directory = !file->incarnation || !reference->incarnation || file->incarnation == reference->incarnation;
+		uint64_t incarnation;
 
-		if (file->has_id_record && file->label && file->label != reference->label &&
-		    file->label != reference->cluster_id && !is_same_directory)
+		if (!file->has_id_record || !file->label || file->label == reference->label || file->label == reference->cluster_id)
+			continue;
+		/* The incarnation can follow the label. */
+		incarnation = read_file(survey->folder, file->name, true).incarnation;
+		if (incarnation && reference->incarnation && incarnation != reference->incarnation)
 			return refuse(survey->folder, file->name, reference->name, report);
 	}
 	return 0;
