@@ -282,12 +282,22 @@ static void reply_to_outsider(struct consensus *c, struct wire_text name)
 	outbox_end(c->outbox);
 }
 
+/* The peer no longer holds data.  If its cluster has had only wrong members, that cluster's verdict on this node is void too. */
+static void note_emptied_peer(struct founding *f, struct wire_text name)
+{
+	uint32_t before = f->announced.count;
+
+	members_remove(&f->announced, name);
+	if (before && !f->announced.count)
+		f->was_outsider = false;
+}
+
 bool founding_admits_greeting(struct consensus *c, const struct wire_line *line)
 {
 	bool sender_is_founding = node_sender(line) == IDENTITY_FOUNDING;
 
 	if (sender_is_founding)
-		members_remove(&c->founding.announced, line->src);
+		note_emptied_peer(&c->founding, line->src);
 	/* With the replies to its hellos, an outsider could become a voter of the member list that it was started with. */
 	if (wire_text_is(line->type, "hello_ok"))
 		return !consensus_is_outsider(c);
