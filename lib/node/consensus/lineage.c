@@ -67,6 +67,31 @@ void lineage_load_commit(struct consensus *c)
 	lineage_add(&l->list, &newest);
 }
 
+void lineage_load_snapshot(struct consensus *c, struct wire_text header)
+{
+	struct lineage *l = &c->lineage;
+
+	if (!lineage_parse_header(header, &l->snapshot.list, &l->snapshot.cluster_id))
+		l->snapshot.list.count = 0;
+}
+
+/* A snapshot that was copied from a peer can be of a later term than the log.  Its index must not count for the log's term. */
+void lineage_load_finished(struct consensus *c)
+{
+	struct lineage *l = &c->lineage;
+	const struct lineage_list *later_terms = &l->snapshot.list;
+
+	if (!later_terms->count || l->snapshot.cluster_id != c->view.cluster_id)
+		return;
+	current(c);
+	if (l->list.count && lineage_compare(&l->list.at[l->list.count - 1], &later_terms->at[later_terms->count - 1]) >= 0)
+		return;
+	for (size_t i = 0; i < later_terms->count; i++)
+		lineage_add(&l->list, &later_terms->at[i]);
+	l->commit = later(l->commit, storage_first_index(c->storage) - 1);
+	l->is_unrecorded = true;
+}
+
 void lineage_record(struct consensus *c)
 {
 	struct lineage *l = current(c);
@@ -79,6 +104,7 @@ void lineage_record(struct consensus *c)
 	buf_printf(&text, ",\"cluster_id\":%" PRIu64 "%s", l->cluster_id, c->protocol->record_end);
 	storage_append_text(c->storage, (struct wire_text){ text.at, text.len });
 	buf_release(&text);
+	l->is_unrecorded = false;
 	l->single_copy = store_next_position(storage_store(c->storage));
 }
 
@@ -130,7 +156,7 @@ void lineage_step(struct consensus *c, const struct progress *p)
 		/* This side has a quorum.  The rival may return with an empty directory, and win that term here. */
 		*l->rival.name = '\0';
 	}
-	if (changed)
+	if (changed || l->is_unrecorded)
 		lineage_record(c);
 	else
 		repeat_in_next_block(c);

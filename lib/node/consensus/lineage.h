@@ -10,6 +10,8 @@ struct lineage {
 	struct lineage_term own;        /* the last election that this process won */
 	uint64_t cluster_id;            /* of the list */
 	uint64_t commit;                /* the commit index that the list accounts for */
+	struct { struct lineage_list list; uint64_t cluster_id; } snapshot;     /* from the header of the one loaded at the start */
+	bool is_unrecorded;             /* the list has gained terms from that header */
 	struct store_pos single_copy;   /* the end of the list's last record, until that is repeated; segment 0: nothing is due */
 	/* A leader whose message was dropped.  Its later messages may not show the contradiction again. */
 	struct { char name[WIRE_NAME_BYTES_MAX + 1]; uint64_t term, index; } rival;
@@ -22,6 +24,9 @@ struct lineage {
 bool lineage_load(struct consensus *, struct wire_text json);
 /* Call after a commit record is loaded. */
 void lineage_load_commit(struct consensus *);
+/* Call the first with the header of the snapshot that a start loads, and the second after the whole log. */
+void lineage_load_snapshot(struct consensus *, struct wire_text header);
+void lineage_load_finished(struct consensus *);
 /* Appends the list to the log, unless it is empty. */
 void lineage_record(struct consensus *);
 /* Call after each step of the core. */

@@ -29,6 +29,7 @@ void consensus_load_snapshot(struct consensus *c, struct wire_text header, uint6
 	if (why)
 		node_die(STORE_ECORRUPT, "cannot load the newest snapshot of '%s': %s", c->env->id, why);
 	c->identity.snapshot_label = store_snapshot_label(header.p, header.len);
+	lineage_load_snapshot(c, header);
 }
 
 const char *consensus_load_record(struct consensus *c, struct wire_text json, struct store_pos pos)
@@ -71,6 +72,7 @@ void consensus_load_finished(struct consensus *c)
 		die(EXIT_USAGE, "the restore of node '%s' was interrupted: start it with --restore again", c->env->id);
 	if (!c->identity.recorded && !last && !c->loaded_promise)
 		c->view.cluster_id = IDENTITY_FOUNDING;
+	lineage_load_finished(c);
 	commit_record_loaded(c);
 }
 

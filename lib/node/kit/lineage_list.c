@@ -110,6 +110,11 @@ bool lineage_parse_record(struct wire_text json, struct lineage_list *list, uint
 	return WIRE_TAKE(&w, LINEAGE_RECORD_BEGIN) && parse_fields(json, list, cluster_id);
 }
 
+bool lineage_parse_header(struct wire_text json, struct lineage_list *list, uint64_t *cluster_id)
+{
+	return parse_fields(json, list, cluster_id);
+}
+
 bool lineage_parse_message(const struct wire_line *line, struct lineage_list *list)
 {
 	struct wire_value field;

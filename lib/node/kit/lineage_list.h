@@ -34,6 +34,8 @@ uint64_t lineage_reach(const struct lineage_list *);
 void lineage_write(struct buf *, const struct lineage_list *, size_t newest);
 /* Returns false for a record of another kind. */
 bool lineage_parse_record(struct wire_text json, struct lineage_list *, uint64_t *cluster_id);
+/* Returns false if the header of this snapshot has no lineage. */
+bool lineage_parse_header(struct wire_text json, struct lineage_list *, uint64_t *cluster_id);
 /* Returns false if the message has no lineage. */
 bool lineage_parse_message(const struct wire_line *, struct lineage_list *);
 
