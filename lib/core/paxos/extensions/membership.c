@@ -264,7 +264,7 @@ static bool adjust_member(struct paxos_membership *membership, struct paxos_peer
 		return true;
 	if (readmitted != 0 && change_member(membership, p->name, false, readmitted))
 		return true;
-	p->identity.needs_review = readmitted != 0 || paxos_peer_is_silent(s, p);
+	p->identity.needs_review = readmitted != 0 || !is_running(s, p);
 	return false;
 }
 
