@@ -2,6 +2,7 @@
 # faultline-host: a host never starts an empty store in place of the one that it has had.
 # bats file_tags=tool:faultline-host,tool:raft-node,tool:paxos-node,tier:rest,each-protocol,unsanitized,second-long
 # inputs: $NODE faultline-host kv netfault
+# shellcheck disable=SC2154  # host.bash sets started
 
 bats_require_minimum_version 1.5.0
 bats_load_library bats-support
@@ -30,7 +31,7 @@ assert_serves_key() {
 # assert_refused TEXT
 assert_refused() {
 	local command
-	for command in check run; do
+	for command in $(scaled 'check run' run); do
 		run -3 faultline-host -f n1/host "$command"
 		assert_output --partial "$1"
 	done
@@ -42,6 +43,7 @@ assert_refused() {
 	stop_host n1
 	mv data/n1 moved
 	assert_refused "rm $PWD/data/n1.has-data"
+	run -3 faultline-host -f n1/host check
 	mkdir data/n1
 	assert_refused "rm $PWD/data/n1.has-data"
 	rm data/n1.has-data

@@ -12,7 +12,7 @@ at_hub() {
 	cat <<'END' >functions
 declare -A pid
 hub() {
-	netfault --listen unix:net 2>>log &
+	netfault --listen unix:net --listen-clients unix:clients 2>>log &
 	pid[hub]=$!
 }
 # attach NAME OPTION...
@@ -55,6 +55,9 @@ kv -t 1s join n4 && fail 'it has joined'
 kv --to n4 put counter 100
 counts n1 1
 grep "'n4' belongs to another cluster" log
+kv health >verdict && fail 'it is healthy'
+grep 'different clusters.*n4' verdict
+echo '{"src":"c1","dest":"net","body":{"type":"exits","msg_id":1}}' | socat - UNIX-CONNECT:clients | grep '"other_clusters":{"n4":'
 stop n1 n2 n3
 refuses 'is down, and another cluster (n4)'
 for n in n1 n2 n3; do kv net forget $n; done

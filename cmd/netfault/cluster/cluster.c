@@ -66,7 +66,7 @@ void cluster_open(struct cluster *c, struct run *run, struct engine engine)
 	};
 	c->requests = (struct requests){
 		.run = run, .network = &c->network, .ends = &c->router.ends, .delivery = &c->router.delivery,
-		.members = &c->members, .faults = &c->faults, .engine = &c->engine,
+		.members = &c->members, .faults = &c->faults, .stores = &c->stores, .engine = &c->engine,
 	};
 	failure_clock(&run->now_ns);
 	/* A filter applies backpressure instead of dropping lines, so it needs no limit. */

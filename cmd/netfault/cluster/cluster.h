@@ -14,7 +14,6 @@
 #include "cmd/netfault/cluster/builtin.h"
 #include "cmd/netfault/cluster/request.h"
 #include "cmd/netfault/cluster/stamp.h"
-#include "cmd/netfault/cluster/stores.h"
 
 struct cluster {
 	struct run *run;

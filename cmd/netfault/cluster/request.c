@@ -98,6 +98,7 @@ static void reply_ok(struct requests *r, struct wire_text type, struct wire_text
 		const struct router_end *client = ends_find(r->ends, src);
 
 		exits_put(line, r->members, client && client->access != ACCESS_CLIENTS);
+		stores_put_strangers(r->stores, line);
 	} else if (is_either(type, "links", "faults")) {
 		put_faults(line, r, wire_text_is(type, "links"));
 	} else if (is_either(type, "proxies", "proxy")) {

@@ -19,6 +19,7 @@
 #define NETFAULT_CLUSTER_REQUEST_H
 
 #include "cmd/netfault/cluster/faults.h"
+#include "cmd/netfault/cluster/stores.h"
 
 struct requests {
 	struct run *run;
@@ -27,6 +28,7 @@ struct requests {
 	struct delivery *delivery;
 	const struct members *members;
 	struct faults *faults;
+	const struct stores *stores;
 	const struct engine *engine;
 	struct deferred_reply *current; /* while a client's crash or restart is being applied; else nullptr */
 };

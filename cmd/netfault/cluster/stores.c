@@ -141,6 +141,24 @@ static void judge(struct stores *all, struct router_group *g)
 	}
 }
 
+void stores_put_strangers(const struct stores *all, struct buf *line)
+{
+	bool has_any = false;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct tenant *t = &all->store[i]->tenant;
+
+		if (!t->is_current || !t->is_rejected)
+			continue;
+		message_put_string(line, has_any ? "," : ",\"other_clusters\":{", t->end->name);
+		buf_putc(line, ':');
+		buf_u64(line, t->cluster_id);
+		has_any = true;
+	}
+	if (has_any)
+		buf_putc(line, '}');
+}
+
 /* --- Queries --- */
 
 /* The query is not traced, and meets no fault. */

@@ -40,5 +40,7 @@ void stores_forget(struct stores *, const struct router_end *);
 /* Examines a line for `net`.  Returns true if it is the reply to a query. */
 bool stores_receive(struct stores *, struct router_end *from, struct wire_text line);
 void stores_turn(struct stores *);
+/* Appends the field other_clusters, if nodes that are up are barred because of their cluster id. */
+void stores_put_strangers(const struct stores *, struct buf *line);
 
 #endif
