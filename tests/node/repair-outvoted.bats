@@ -9,9 +9,9 @@ load wrong_replica.bash
 
 NODE=${NODE:-raft-node}
 
-# with_outvoted_replica [NODE-OPTION...] <SCRIPT: runs it once n2 is outvoted.
+# with_outvoted_replica <SCRIPT: runs it once n2 is outvoted.
 with_outvoted_replica() {
-	with_wrong_replica "$@" < <(echo 'kv scrub >/dev/null; sleep 0.5' && cat)
+	with_wrong_replica < <(echo 'kv scrub >/dev/null; sleep 0.5' && cat)
 }
 
 @test "a replica stays outvoted after a restart of all nodes, whatever its priority, until it agrees" {

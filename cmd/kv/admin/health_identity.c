@@ -33,8 +33,10 @@ static void compare_id(struct identity_check *check, const char *name, json_int_
 void health_identity_compare(struct identity_check *check, const struct census *known, const struct census_node *view)
 {
 	*check = (struct identity_check){ .view = view };
-	for (const struct census_node *n = known->node; view && n < known->node + known->nodes; n++)
+	for (const struct census_node *n = known->node; view && n < known->node + known->nodes; n++) {
 		compare_id(check, n->name, census_number(n, "cluster_id"));
+		check->has_rights |= census_number(n, "rights_checksum") != 0;
+	}
 }
 
 /* --- The search --- */
@@ -118,7 +120,7 @@ static void ask_connection(struct search *s)
 	struct wire_line reply;
 
 	s->has_new_node = false;
-	if (!s->command->to && !post(s, NODES, "net"))
+	if (!s->command->to && !s->check->has_rights && !post(s, NODES, "net"))
 		return;
 	s->awaited = post(s, ANY_STATUS, nullptr);
 	while (s->awaited && client_hear(s->client, &reply, s->deadline_ns) == 1)

@@ -18,7 +18,7 @@ struct origin {
 	bool sent;                      /* already sent to an earlier leader, which may have proposed it */
 	bool admin;                     /* not a read or write of data: left out of the latency histogram */
 	bool keep;                      /* it renews a lease, and so may overtake other forwarded requests */
-	bool names_node;                /* the client has addressed this node by its name, and not as any node */
+	bool is_for_any_node;           /* the client has not chosen this node */
 	uint8_t version;                /* it needs this version, whose mark this node had not applied at dispatch; or 0 */
 	uint16_t account;               /* of its client in the ledger of the queues; 0: `src` determines that */
 };

@@ -54,7 +54,7 @@ void queue_push(struct queue *q, uint64_t key, const struct origin *o, struct wi
 	struct waiting w = {
 		.key = key, .deadline_ns = o->deadline_ns, .sent = o->sent, .forward = o->forward, .process = o->process,
 		.admin = o->admin, .keep = o->keep, .arrival = o->arrival, .postponed_ns = o->postponed_ns,
-		.version = o->version, .names_node = o->names_node,
+		.version = o->version, .is_for_any_node = o->is_for_any_node,
 		.src_len = (uint16_t)o->src.len, .msg_id_len = (uint32_t)o->msg_id.len, .body_len = (uint32_t)body.len,
 	};
 	size_t size = size_of(&w);

@@ -24,7 +24,7 @@ struct waiting {
 	uint32_t msg_id_len, body_len;
 	uint16_t src_len;
 	uint16_t account;               /* in the queue's ledger, which counts the request until it is removed */
-	bool sent : 1, admin : 1, keep : 1, names_node : 1;     /* see struct origin */
+	bool sent : 1, admin : 1, keep : 1, is_for_any_node : 1;        /* see struct origin */
 	bool done : 1;                  /* answered or moved; stays queued until it reaches the front */
 	uint8_t version;
 	uint16_t part;                  /* tells apart requests with the same key; 0 unless the queue's owner sets it */
@@ -95,7 +95,7 @@ static inline struct origin waiting_origin(const struct waiting *w)
 		.msg_id = { w->msg_id_len ? p + w->src_len : nullptr, w->msg_id_len },
 		.forward = w->forward, .process = w->process, .deadline_ns = w->deadline_ns, .sent = w->sent,
 		.admin = w->admin, .keep = w->keep, .arrival = w->arrival, .postponed_ns = w->postponed_ns,
-		.version = w->version, .account = w->account, .names_node = w->names_node,
+		.version = w->version, .account = w->account, .is_for_any_node = w->is_for_any_node,
 	};
 }
 

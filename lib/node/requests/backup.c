@@ -243,7 +243,7 @@ static bool refuse_if_unfit(struct requests *r, const struct origin *from)
 {
 	struct wire_failure refusal = local_state_refusal(r);
 
-	if (from->names_node || !refusal.text)
+	if (!from->is_for_any_node || !refusal.text)
 		return false;
 	outbox_reply_failure(r->outbox, from, refusal, nullptr, 0);
 	return true;
@@ -267,12 +267,12 @@ static void start_backup(struct requests *r, const struct origin *origin, struct
 {
 	struct origin from = *origin;
 
-	from.names_node &= !wire_true(&field[ANY]);
+	from.is_for_any_node |= wire_true(&field[ANY]);
 	if (refuse_if_unfit(r, &from))
 		return;
 	if (!wire_true(&field[STALE]))
 		read_barrier(r, WAIT_CLASS_backups, &from, body);
-	else if (from.names_node || !local_state_await_poll(r, &from, body))
+	else if (!from.is_for_any_node || !local_state_await_poll(r, &from, body))
 		start_stale(r, &from, body);
 }
 
@@ -353,7 +353,7 @@ static bool serve(struct requests *r, const struct waiting *w, struct buf *proto
 		return true;
 	}
 	made->memory_bytes = made->tail.len + (copy_bytes ? made->upto : 0);
-	made->is_for_any_node = !to.names_node;
+	made->is_for_any_node = to.is_for_any_node;
 	send_chunk(r, made, &to, 0);
 	return true;
 }

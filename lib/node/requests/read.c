@@ -93,7 +93,7 @@ static bool divert_stale(struct requests *r, const struct origin *from, struct w
 bool read_stale(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
 	/* Clients such as kv-redis send a stale txn to the last leader that they know, and compute a write from its result. */
-	bool wants_this_node = from->names_node && !wire_text_is(type, "txn");
+	bool is_for_any_node = from->is_for_any_node || from->forward || wire_text_is(type, "txn");
 	struct wire_value field[3];
 	struct wire_failure refusal = { 0 };
 
@@ -112,7 +112,7 @@ bool read_stale(struct requests *r, const struct origin *from, struct wire_text 
 		outbox_reply_failure(r->outbox, from, refusal, NULL, 0);
 		return true;
 	}
-	if (!wants_this_node && !wire_true(&field[1]) && !wire_true(&field[2]) && divert_stale(r, from, body))
+	if (is_for_any_node && !wire_true(&field[1]) && !wire_true(&field[2]) && divert_stale(r, from, body))
 		return true;
 	r->env->counters->stale_reads++;
 	run_read(r, from, body);
