@@ -61,6 +61,16 @@ NODE=${NODE:-raft-node}
 	assert_output '[false,["n4"]]'
 }
 
+@test "health fails at the clients' socket of a hub that has barred a node of another cluster" {
+	script <<-'.'
+		start --listen-clients unix:clients
+		for id in n1 n2 n3; do hub_node "--id $id --nodes n1,n2,n3"; done
+		kv put a 1 && hub_node '--id n4 --nodes n4' && sleep 2
+		kv -s unix:clients health --json | jq -c '[.healthy, (.other_clusters | keys?)]'
+	.
+	assert_output '[false,["n4"]]'
+}
+
 @test "health fails if its addresses lead to different clusters with the same names" {
 	script <<-'.'
 		start -n 1 -- $NODE --volatile

@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* The probes use lower numbers on the same connection. */
-enum msg_id { NODES = 100, ANY_STATUS, FIRST_NAMED_STATUS };
+enum msg_id { NODES = 100, EXITS, ANY_STATUS, FIRST_NAMED_STATUS };
 
 /* The search at one address. */
 struct search {
@@ -54,9 +54,9 @@ static bool are_in_same_group(const char *one, const char *other)
 	return group_length(one) == group_length(other) && !strncmp(one, other, group_length(one));
 }
 
-static bool post(struct search *s, uint64_t id, const char *to)
+static bool post(struct search *s, uint64_t id, const char *type, const char *to)
 {
-	return client_send(s->client, &(struct request){ .type = id == NODES ? "nodes" : "status", .to = to }, id, s->deadline_ns);
+	return client_send(s->client, &(struct request){ .type = type, .to = to }, id, s->deadline_ns);
 }
 
 static bool has_name(const json_t *names, const char *name)
@@ -77,7 +77,7 @@ static void ask_listed_nodes(struct search *s)
 
 		if (name && client_names_node(name) && !has_name(json_object_get(s->list, "down"), name) &&
 		    !census_lists(s->check->view, name) && are_in_same_group(name, s->check->view->name))
-			s->awaited += post(s, FIRST_NAMED_STATUS + i, name);
+			s->awaited += post(s, FIRST_NAMED_STATUS + i, "status", name);
 	}
 }
 
@@ -96,6 +96,16 @@ static void take_status(struct search *s, const json_t *status, uint64_t msg_id)
 	s->has_new_node = true;
 }
 
+static void take_barred_nodes(struct search *s, json_t *ids)
+{
+	const char *name;
+	json_t *id;
+
+	json_object_foreach(ids, name, id)
+		if (are_in_same_group(name, s->check->view->name))
+			compare_id(s->check, name, json_integer_value(id));
+}
+
 static void take(struct search *s, const struct wire_line *reply)
 {
 	uint64_t msg_id;
@@ -104,7 +114,9 @@ static void take(struct search *s, const struct wire_line *reply)
 	if (!wire_u64(&reply->in_reply_to, &msg_id) || msg_id < NODES)
 		return;
 	body = json_loadb(reply->body.p, reply->body.len, 0, nullptr);
-	if (msg_id != NODES) {
+	if (msg_id == EXITS) {
+		take_barred_nodes(s, json_object_get(body, "other_clusters"));
+	} else if (msg_id != NODES) {
 		s->awaited--;
 		take_status(s, body, msg_id);
 	} else if (client_is(reply, "nodes_ok") && !s->list) {
@@ -114,15 +126,17 @@ static void take(struct search *s, const struct wire_line *reply)
 	json_decref(body);
 }
 
-/* A router replies to `nodes` before any node replies, and another server never does.  With --to, the other nodes do not matter. */
+/* A router replies before any node replies, and another server never does.  With --to, the other nodes do not matter. */
 static void ask_connection(struct search *s)
 {
 	struct wire_line reply;
 
 	s->has_new_node = false;
-	if (!s->command->to && !s->check->has_rights && !post(s, NODES, "net"))
+	if (!s->command->to && !s->check->has_rights && !post(s, NODES, "nodes", "net"))
 		return;
-	s->awaited = post(s, ANY_STATUS, nullptr);
+	if (!s->command->to && !post(s, EXITS, "exits", "net"))
+		return;
+	s->awaited = post(s, ANY_STATUS, "status", nullptr);
 	while (s->awaited && client_hear(s->client, &reply, s->deadline_ns) == 1)
 		take(s, &reply);
 }

@@ -2,8 +2,9 @@
  * health_identity: the part of `kv health` that finds nodes of another cluster at the server's addresses.
  *
  * The probes reach one cluster, and its members.  A node of another cluster need not be among those, and may still get clients'
- * requests.  So the search also asks every node that a router lists.  Where the router does not list them, as on a socket for
- * clients, the search opens connections until a node replies for the second time.  It does so at each address.
+ * requests.  So the search also asks every node that a router lists, and reads which nodes netfault has barred for their cluster id.
+ * Where there is no list, as on a socket for clients or behind a load balancer, the search opens connections until a node replies
+ * for the second time.  It does all that at each address.
  */
 #ifndef KV_ADMIN_HEALTH_IDENTITY_H
 #define KV_ADMIN_HEALTH_IDENTITY_H
