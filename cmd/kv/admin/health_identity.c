@@ -132,9 +132,7 @@ static void ask_connection(struct search *s)
 	struct wire_line reply;
 
 	s->has_new_node = false;
-	if (!s->command->to && !s->check->has_rights && !post(s, NODES, "nodes", "net"))
-		return;
-	if (!s->command->to && !post(s, EXITS, "exits", "net"))
+	if (!s->command->to && !s->check->has_rights && (!post(s, NODES, "nodes", "net") || !post(s, EXITS, "exits", "net")))
 		return;
 	s->awaited = post(s, ANY_STATUS, "status", nullptr);
 	while (s->awaited && client_hear(s->client, &reply, s->deadline_ns) == 1)

@@ -14,7 +14,7 @@
 /* All zeros is a check that has found nothing. */
 struct identity_check {
 	const struct census_node *view; /* its cluster is the one that the probes have reached */
-	bool has_rights;                /* a host has access rules, which would refuse the request for the list, and log that */
+	bool has_rights;                /* a host has access rules, which would refuse any request to the router, and log that */
 	json_t *strangers;              /* an object with the cluster id of each node of another cluster */
 };
 
