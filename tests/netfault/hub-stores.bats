@@ -84,12 +84,12 @@ reports_other_members() {
 	[[ $(k health) == 'unhealthy: '*'disagree on whether m2 is a member'* ]]
 }
 
-@test "kv health fails if a node was started with another list of members" {
+@test "kv health fails if a volatile node was started with another list of members" {
 	[ "$store" = raft-node ] || skip 'paxos-node founds no cluster without a reply from m2'
 	start --listen unix:bus
-	for id in n1 n2; do attach $id; done
+	for id in n1 n2; do attach $id --volatile; done
 	k put x 1
-	attach n3 --nodes 'n1\,m2\,n3'
+	attach n3 --volatile --nodes 'n1\,m2\,n3'
 	eventually reports_other_members
 }
 

@@ -300,7 +300,7 @@ differ() {
 }
 
 @test "a node that comes late gets the state of the others' program" {
-	local node="exec raft-node $unhurried --snapshot-every 20 --machine"
+	local node="exec raft-node $unhurried --start-with-majority --snapshot-every 20 --machine"
 	back netfault -n "n1=$node '$bank'" -n "n2=$node '$bank'" -n "n3=until [ -e late ]; do sleep 0.05; done; $node 'tee -a seen | $bank'"
 	# Several snapshots, so that the beginning of the log goes.
 	for ((i = 1; i <= 200; i++)); do

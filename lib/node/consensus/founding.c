@@ -230,10 +230,12 @@ void consensus_receive_siblings(struct consensus *c, const struct wire_line *lin
 
 void consensus_receive_init(struct consensus *c, const struct wire_line *line)
 {
+	/* For Maelstrom's workloads, netfault sends the init under a client's name. */
+	bool is_from_netfault = wire_text_is(line->src, "net") || c->env->options->started_by_netfault;
 	struct wire_value others;
 
 	wire_line_body(WIRE_NAMES("others"), line, &others);
-	c->founding.knows_all_nodes = wire_text_is(line->src, "net") && !wire_true(&others);
+	c->founding.knows_all_nodes = is_from_netfault && !wire_true(&others);
 	if (!c->env->options->lockstep)
 		consensus_receive_siblings(c, line);
 }
