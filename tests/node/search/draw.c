@@ -157,7 +157,7 @@ static uint64_t draw_themes(void)
 	for (const struct theme *t = themes; t < themes + THEMES; t++)
 		themed |= themes_on[t - themes] && take_theme(t);
 	for (uint64_t count = themed ? 0 : DRAW(0, 1, 1, 1, 2); count; count--)
-		themed |= take_theme(&themes[draw_below(THEMES - 1)]);
+		themed |= take_theme(&themes[draw_below(THEMES)]);
 	return themed ? DRAW(10, 25, 50) : DRAW(25, 40, 60, 100);
 }
 
@@ -175,7 +175,8 @@ static void adjust_to_mistakes(void)
 	with.mistakes = (with.mistakes || has_kind) && !forced_off.mistakes && !with.rollbacks && !with.bulk && !with.minority;
 	if (!with.mistakes)
 		return;
-	with.foreign_files |= !has_kind;
+	if (!has_kind)
+		with.foreign_files = with.peer_files = with.wrong_lists = with.unmounts = true;
 	with.members |= with.forgotten_joins;
 	/* Fragments hide a foreign value in a message. */
 	with.fragments &= draw_chance(30) || forced_on.fragments;
@@ -266,7 +267,7 @@ static void draw_cluster(void)
 {
 	uint64_t first = with.grid ? DRAW(4, 6) : with.quorums ? DRAW(3, 4, 5, 5) :
 		with.absent ? DRAW(3, 3, 4, 5) : with.roles && !with.bulk ? DRAW(2, 3, 3, 4, 5) :
-		with.rollbacks || with.bulk || with.minority || with.mistakes ? DRAW(3, 3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
+		with.rollbacks || with.bulk || with.minority ? DRAW(3, 3, 3, 4, 5) : DRAW(1, 2, 3, 3, 3, 3, 3, 4, 5, 5);
 	uint64_t spare = with.members ? 1 + draw_below(first < 5 ? 3 : NODES - first) : 0;
 	uint64_t special = one_of_first(first + spare);
 	uint64_t voteless = with.roles && !with.bulk && draw_chance(50) ? special : 0;
@@ -358,7 +359,7 @@ static void draw_options(void)
 static void draw_surroundings(void)
 {
 	bool needs_time = with.slow_disk || with.absent || with.restore || with.anew || with.few_answers ||
-			  with.rollbacks || with.mistakes;
+			  with.rollbacks || (with.mistakes && draw_chance(40));
 	uint64_t length_ms = DRAW(2000, 3000, 5000) * (with.long_run ? 14 : needs_time ? 2 : 1);
 
 	/* The check of progress needs a healthy quorum for longer than its limit. */

@@ -158,7 +158,7 @@ uint64_t draw_mistake(struct buf *action)
 	nodeset mistaken = mistaken_nodes();
 
 	if (!pace_ms)
-		pace_ms = DRAW(400, 1000, 2000);
+		pace_ms = DRAW(200, 400, 400, 1000, 2000);
 	next_action = nullptr;
 	if (!text && mistaken && draw_chance(history->top ? 55 : 90))
 		text = draw_remedy(mistaken);

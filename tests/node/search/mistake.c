@@ -156,4 +156,8 @@ void mistakes_end(void)
 	do
 		run_for(25 * MS);
 	while (awaits_correction() && world.now_ns < end_ns);
+	/* A node can also keep its stored list and wait. The nodes then advise an empty directory. */
+	EACH_NODE(n, history->top <= history->inherited ? world.first : 0)
+		if (mistake_of(n)->stored_list)
+			mistake_discard_directory(n, 0);
 }
