@@ -87,7 +87,7 @@ reports_other_members() {
 @test "kv health fails if a volatile node was started with another list of members" {
 	[ "$store" = raft-node ] || skip 'paxos-node founds no cluster without a reply from m2'
 	start --listen unix:bus
-	for id in n1 n2; do attach $id --volatile; done
+	for id in n1 n2; do attach $id --volatile --nodes 'n1\,n2\,n3'; done
 	k put x 1
 	attach n3 --volatile --nodes 'n1\,m2\,n3'
 	eventually reports_other_members

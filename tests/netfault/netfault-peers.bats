@@ -379,7 +379,7 @@ restart_host() {
 		restart_host "$i"
 		eventually put "$i" "z$i" "$i" || fail "$(cat host-*)"
 	done
-	run grep -h "init" host-*
+	run grep -hw init host-*
 	refute_output
 	for i in "${hosts[@]}"; do kill -TERM "${host[i]}"; done
 }

@@ -148,7 +148,8 @@ static void send_init(struct handshake *h, struct member *m)
 	buf_printf(line, ",\"node_ids\":%.*s", (int)node_ids->len, node_ids->at);
 	if (!o->cluster.maelstrom && m->initialized && has_peers)
 		buf_puts(line, ",\"restarted\":true");
-	if (has_peers || siblings_include_outsider(m))
+	/* In real time, `siblings` reports the data of local nodes. */
+	if (has_peers || (o->lockstep && siblings_include_outsider(m)))
 		buf_puts(line, ",\"others\":true");
 	siblings_start(h->members, m, line);
 	deliver_notice(&h->router->delivery, h->src, m->end);

@@ -89,7 +89,7 @@ bool founding_holds_sole_member(const struct consensus *c)
 
 bool consensus_may_have_later_members(const struct consensus *c)
 {
-	return !c->founding.knows_all_nodes;
+	return !c->founding.knows_all_nodes || consensus_postpones_founding(c);
 }
 
 /* If all initial members have lost their directories, the later members need time to make contact. */
