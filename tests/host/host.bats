@@ -184,7 +184,7 @@ nothing_runs() { ! running; }
 	assert_equal "$(grep scp <<<"$output")" '    scp -r cluster/hosts/n1/certs root@10.0.0.1:/etc/faultline/'
 	run faultline-certs client alice
 	assert_line --partial 'copy cluster/clients/alice/certs over alice/certs'
-	assert_equal "$(cat cluster/hosts/n1/host)" $'name n1\noption --wait-for-all\nnode paxos-node\nhost n1 10.0.0.1\nhost n2 10.0.0.2'
+	assert_equal "$(cat cluster/hosts/n1/host)" $'name n1\nnode paxos-node\nhost n1 10.0.0.1\nhost n2 10.0.0.2'
 	run faultline-certs -d "it's here" host n1=10.0.0.1
 	assert_line "    scp -r 'it'\\''s here'/hosts/n1/. root@10.0.0.1:/etc/faultline/"
 	run -0 faultline-certs -d '-a b' host 'n1=[::1]'

@@ -184,11 +184,7 @@ begin_new() {
 	stop
 	own[n1]="--restore file" own[n2]="--restore file"
 	cluster one "n1 n2 n3"
-	if [ "$protocol" = raft ]; then
-		assert_equal "$(at_cluster one --to n3 get k1)" 1
-	else
-		eventually grep -q "does not vote until it hears from 'n3'" one.err
-	fi
+	eventually grep -Eq "(does not vote until it hears|waits for a reply) from 'n3'" one.err
 	stop
 	unset 'own[n2]'
 	cluster two "n1 n2 n3"

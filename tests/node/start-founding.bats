@@ -102,11 +102,12 @@ grow() {
 		kv health --json | jq -c .outsiders
 	.
 	assert_output '["n4","n5"]'
-	run grep '^n[45]:' <(sort log)
+	run sed -n "s/; 'n[123]' was started with other initial members: it lists n1,n2,n3, and .* lists n1,n2,n3,n4,n5$//; /^n[45]:/p" <(sort log)
 	assert_output - <<-.
 		n4: $NODE: node 'n4' is not a member of the running cluster: to add it, run \`kv join n4\`
 		n5: $NODE: node 'n5' is not a member of the running cluster: to add it, run \`kv join n5\`
 	.
+	grep -q "it lists n1,n2,n3, and 'n4' lists n1,n2,n3,n4,n5" log
 }
 
 # bats test_tags=long
@@ -176,7 +177,7 @@ grow() {
 	assert_output stored
 	[ "$NODE" = raft-node ] || return 0
 	script <<-'.'
-		start -n 2 -n n3='cat >>audit' -- $NODE --data {id}.new
+		start -n 2 -n n3='cat >>audit' -- $NODE --data {id}.new --start-with-majority
 		kv -t 4s --to n1 put a b && echo stored
 	.
 	assert_output stored
@@ -270,7 +271,7 @@ grow() {
 	mkdir n3
 	touch n3/{1,2024,netfault}.log
 	script <<-'.'
-		start -n 2 -n n3="$NODE --data n3 -x" -- $NODE --data {id}
+		start -n 2 -n n3="$NODE --data n3 -x" -- $NODE --data {id} --start-with-majority
 		kv -t 3s put a b && echo stored
 	.
 	assert_output stored
@@ -339,19 +340,19 @@ grow() {
 	assert_output stored
 }
 
-@test "a new cluster starts within 3 s without a member that has exited" {
+@test "with --start-with-majority a new cluster starts within 3 s without a member that has exited" {
 	raft_only
 	script <<-'.'
-		start -n 2 -n n3="$NODE --dta n3" -- $NODE --data {id}
+		start -n 2 -n n3="$NODE --dta n3" -- $NODE --data {id} --start-with-majority
 		kv -t 3s put a b && echo stored
 	.
 	assert_output stored
 }
 
-@test "a new cluster starts within 11 s without a silent member, and kv waits for that by default" {
+@test "with --start-with-majority a new cluster starts within 11 s without a silent member, and kv waits for that by default" {
 	raft_only
 	script <<-'.'
-		start -n 2 -n n3="sleep 1000; $NODE" -- $NODE --data {id}
+		start -n 2 -n n3="sleep 1000; $NODE" -- $NODE --data {id} --start-with-majority
 		kv -t 5s put a b
 		kv put a b && echo "stored after $SECONDS s"
 	.

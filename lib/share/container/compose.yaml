@@ -15,7 +15,6 @@ x-host: &host
       n1 n1
       n2 n2
       n3 n3
-    FAULTLINE_SETTING_OPTION: --wait-for-all
     FAULTLINE_SETTING_REDIS_PORT: "6379"
     FAULTLINE_SETTING_HTTP_PORT: "7002"
     # The three hosts share the machine's memory.  Remove this percentage if you give each a `mem_limit`.

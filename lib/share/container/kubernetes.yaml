@@ -84,7 +84,6 @@ spec:
                 faultline-0 faultline-0.faultline
                 faultline-1 faultline-1.faultline
                 faultline-2 faultline-2.faultline
-            - {name: FAULTLINE_SETTING_OPTION, value: --wait-for-all}
             - {name: FAULTLINE_SETTING_REDIS_PORT, value: "6379"}
             - {name: FAULTLINE_SETTING_HTTP_PORT, value: "7002"}
             - {name: FAULTLINE_SETTING_BACKUPS, value: /var/lib/faultline/backups}
