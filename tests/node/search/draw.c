@@ -57,6 +57,7 @@ static const struct theme { const char *name, *always, *often; } themes[] = {
 	  "foreign_files peer_files wrong_lists forgotten_joins unmounts progress members crashes cuts registers" },
 };
 enum { THEMES = sizeof(themes) / sizeof(*themes) };
+constexpr uint64_t SEEDS_PER_MISTAKES = 11;     /* a prime, because some choices of a run depend on the seed's remainders */
 
 static struct features forced_on, forced_off, emphasized;
 static bool themes_on[THEMES], themes_off[THEMES];
@@ -150,12 +151,15 @@ static bool take_theme(const struct theme *t)
 }
 
 /* Returns the percentage to which the chances of the other features are scaled. */
-static uint64_t draw_themes(void)
+static uint64_t draw_themes(uint64_t seed)
 {
 	bool themed = false;
 
 	for (const struct theme *t = themes; t < themes + THEMES; t++)
 		themed |= themes_on[t - themes] && take_theme(t);
+	/* Mistakes exclude many other features, so they hardly combine with other themes. They get their own share of the seeds. */
+	for (const struct theme *t = themes; t < themes + THEMES && !themed && seed % SEEDS_PER_MISTAKES == 0; t++)
+		themed = has_word(t->always, "mistakes") && take_theme(t);
 	for (uint64_t count = themed ? 0 : DRAW(0, 1, 1, 1, 2); count; count--)
 		themed |= take_theme(&themes[draw_below(THEMES)]);
 	return themed ? DRAW(10, 25, 50) : DRAW(25, 40, 60, 100);
@@ -185,9 +189,9 @@ static void adjust_to_mistakes(void)
 	with.full_disks = with.small_volumes = with.outgrown = with.tiny_memory = with.slow_disk = with.floods = false;
 }
 
-static void draw_features(void)
+static void draw_features(uint64_t seed)
 {
-	uint64_t density = draw_themes();
+	uint64_t density = draw_themes(seed);
 
 #define X(name, percent) \
 	with.name = draw_below(10000) < (percent) * (ignores_density(&with.name) ? 100 : density); \
@@ -451,7 +455,7 @@ void draw_settings(uint64_t seed, struct buf *text)
 {
 	dice = hash_bytes((const char *)&seed, sizeof(seed));
 	plan = text;
-	draw_features();
+	draw_features(seed);
 	put("seed", seed);
 	draw_cluster();
 	draw_options();

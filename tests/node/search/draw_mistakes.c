@@ -162,6 +162,8 @@ uint64_t draw_mistake(struct buf *action)
 	next_action = nullptr;
 	if (!text && mistaken && draw_chance(history->top ? 55 : 90))
 		text = draw_remedy(mistaken);
+	else if (!text && !world.now_ns && with.wrong_lists && draw_chance(40))
+		text = draw_wrong_list();
 	else if (!text && (world.now_ns || draw_chance(50)))
 		text = draw_new_mistake();
 	if (text)

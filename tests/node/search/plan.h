@@ -128,7 +128,7 @@ const char *plan_take(void);
 	X(progress, 25) X(minority, 4) X(overwrites, 8) X(large_replies, 8) X(large_register, 10) X(small_budget, 8) \
 	X(outgrown, 5) X(packing, 45) X(stranding, 8) X(markers, 20) X(tiny_memory, 8) X(clients, 25) \
 	X(last_copies, 0) X(priorities, 30) \
-	X(mistakes, 4) X(foreign_files, 0) X(peer_files, 0) X(wrong_lists, 0) X(forgotten_joins, 0) X(unmounts, 0)
+	X(mistakes, 0) X(foreign_files, 0) X(peer_files, 0) X(wrong_lists, 0) X(forgotten_joins, 0) X(unmounts, 0)
 
 struct features {
 #define X(name, percent) bool name;
