@@ -68,7 +68,7 @@ static void copy_file(int from_dir, int to_dir, const char *name)
 /* Empties a directory left by an interrupted copy: the node may have run since, and have different files. */
 static void remove_files(const char *dir)
 {
-	DIR *d = opendir(dir);
+	DIR *d = fdopendir(open_in(AT_FDCWD, dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW));
 	const struct dirent *entry;
 
 	while (d && (entry = readdir(d)))
