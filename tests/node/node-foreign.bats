@@ -155,6 +155,25 @@ setup() {
 	assert_refused snapshot
 }
 
+@test "a node with another cluster's whole directory serves it only to a client that names the node" {
+	create ours 1 4
+	create other 2 4
+	rm -r ours/n1
+	cp -a other/n1 ours/
+	request 1000 n1 '"type":"read","key":"owner"' | simulate ours 3 6
+	run ! grep '"other"' replies
+	id=$(head -qn 1 ours/n1/*.snapshot | cut -c 10- | jq '.cluster_id + 2')
+	{
+		request 1 '*' '"type":"read","key":"owner","stale":true'
+		printf '{"at":2000000,"src":"%s","dest":"n1","body":{"type":"status_ok","in_reply_to":1,"understands":6,"cluster_id":%d}}\n' \
+			n2 "$id" n3 "$id"
+		request 3 n1 '"type":"read","key":"owner","stale":true'
+	} | "$NODE" --lockstep --id n1 --data ours/n1 >replies
+	run -0 jq -r 'select(.dest == "c").body | .value // .text' replies
+	assert_line --index 0 --partial 'another member belongs to a different cluster'
+	assert_line --index 1 other
+}
+
 @test "a running node keeps the snapshots of another cluster, whichever name they have" {
 	create other 2 4
 	cp other/n1/*.snapshot snapshot

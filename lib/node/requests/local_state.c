@@ -5,6 +5,8 @@
 
 #include <stdlib.h>
 
+#define ERROR_OTHER_CLUSTER "this node has no leader, and another member belongs to a different cluster: run `kv health`"
+
 constexpr uint64_t POLL_EVERY_NS = 1'000'000'000;
 
 struct local_state {
@@ -17,6 +19,7 @@ struct local_state {
 	struct members unheard;
 	uint64_t newest_commit;         /* of the replies */
 	bool is_removed;                /* the reply with that index does not list this node */
+	struct members strangers;       /* the members whose last reply has another cluster's id */
 };
 
 static bool is_listed(struct requests *r)
@@ -39,6 +42,8 @@ struct wire_failure local_state_refusal(struct requests *r)
 		return (struct wire_failure){ WIRE_UNAVAILABLE, REASON_OUTVOTED, ERROR_OUTVOTED ": use another node" };
 	if (!r->view->leads && (r->local_state->is_removed || !is_listed(r)))
 		return (struct wire_failure){ WIRE_UNAVAILABLE, REASON_NOT_MEMBER, ERROR_NOT_MEMBER };
+	if (!*r->view->leader && r->local_state->strangers.count)
+		return (struct wire_failure){ WIRE_UNAVAILABLE, REASON_NO_QUORUM, ERROR_OTHER_CLUSTER };
 	return (struct wire_failure){};
 }
 
@@ -91,6 +96,9 @@ void local_state_receive_status(struct requests *r, const struct wire_line *line
 	if (!l->poll_ns)
 		return;
 	members_remove(&l->unheard, line->src);
+	members_remove(&l->strangers, line->src);
+	if (identity_is_id(node_sender(line)) && identity_is_id(r->view->cluster_id) && node_sender(line) != r->view->cluster_id)
+		members_add(&l->strangers, line->src);
 	commit = wire_line_number(WIRE_NAMES("commit_index"), line);
 	if (!consensus_is_same_cluster(r->consensus, line) || commit < l->newest_commit ||
 	    commit <= apply_visible_index(r->apply, r->view->commit))
@@ -141,6 +149,7 @@ static void turn(struct requests *r)
 	if (*r->view->leader) {
 		l->poll_ns = l->newest_commit = 0;
 		l->is_removed = false;
+		l->strangers.count = 0;
 	}
 	if (l->queue.count && !is_holding(r))
 		dispatch_held(r);
