@@ -51,6 +51,7 @@ assert_refused() {
 }
 
 # copy_while_running FILE...: copies the files into the directory of a sole node, which then compacts its whole log.
+# shellcheck disable=SC2094     # the requests wait for a reply
 copy_while_running() {
 	local i
 	{
