@@ -106,8 +106,8 @@ static bool is_ours(struct consensus *c, const struct wire_line *line, uint64_t 
 	}
 	snprintf(name, sizeof(name), "%.*s", (int)line->src.len, line->src.p);
 	from_member = consensus_membership(c, name) != NOT_A_MEMBER;
-	/* The initial members, which could vouch for this node, may all have left. */
-	if (from_leader && is_empty(c) && (blank || !from_member))
+	/* The initial members, which could vouch for this node, may all have left.  They have not while one of them is founding. */
+	if (from_leader && is_empty(c) && (blank || (!from_member && !founding_has_fellow(c))))
 		return true;
 	return c->protocol->same_cluster(c->driver, from_member, from_leader);
 }

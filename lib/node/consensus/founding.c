@@ -7,7 +7,7 @@
 
 /* An outsider sends hello once per heartbeat. */
 enum { OUTSIDER_SILENT_TIMEOUTS = 4 };
-enum { LISTENING_TIMEOUTS = 2 };
+enum { LISTENING_TIMEOUTS = 2, FELLOW_SILENT_TIMEOUTS = 4 };
 
 static bool is_member(const struct consensus *c, struct wire_text name)
 {
@@ -249,10 +249,17 @@ void founding_note_sender(struct consensus *c, const struct wire_line *line)
 		return;
 	if (!f->first_contact_ns)
 		f->first_contact_ns = c->env->now_ns;
+	if (node_sender(line) == IDENTITY_FOUNDING && is_member(c, line->src))
+		f->fellow_until_ns = c->env->now_ns + FELLOW_SILENT_TIMEOUTS * c->env->options->election_max_ns;
 	if (!identity_is_id(node_sender(line)) || is_member(c, line->src))
 		return;
 	snprintf(f->later_member, sizeof(f->later_member), "%.*s", (int)line->src.len, line->src.p);
 	f->later_member_until_ns = c->env->now_ns + FOUNDING_POSTPONED_NS;
+}
+
+bool founding_has_fellow(const struct consensus *c)
+{
+	return c->env->now_ns < c->founding.fellow_until_ns;
 }
 
 void founding_receive_cluster_exists(struct consensus *c, const struct wire_line *line)
@@ -294,6 +301,17 @@ static void note_emptied_peer(struct founding *f, struct wire_text name)
 		f->was_outsider = false;
 }
 
+/* The node has the id of a cluster with a member that its list lacks.  That list may be wrong, so only a re-admission makes it a voter. */
+static bool vouches_for_doubtful_list(const struct consensus *c, const struct wire_line *hello_ok)
+{
+	struct wire_value known;
+
+	if (view_is_founding(&c->view) || !*c->founding.later_member || !c->protocol->unheard(c->driver, 0))
+		return false;
+	wire_line_body(WIRE_NAMES("known"), hello_ok, &known);
+	return !wire_true(&known);
+}
+
 bool founding_admits_greeting(struct consensus *c, const struct wire_line *line)
 {
 	bool sender_is_founding = node_sender(line) == IDENTITY_FOUNDING;
@@ -302,7 +320,7 @@ bool founding_admits_greeting(struct consensus *c, const struct wire_line *line)
 		note_emptied_peer(&c->founding, line->src);
 	/* With the replies to its hellos, an outsider could become a voter of the member list that it was started with. */
 	if (wire_text_is(line->type, "hello_ok"))
-		return !consensus_is_outsider(c);
+		return !consensus_is_outsider(c) && !vouches_for_doubtful_list(c, line);
 	if (sender_is_founding && !view_is_founding(&c->view) && storage_last_index(c->storage) &&
 	    is_member(c, wire_text_of(c->env->id)) && !is_member(c, line->src))
 		reply_to_outsider(c, line->src);
