@@ -65,6 +65,22 @@ counts n4 101
 END
 }
 
+@test "neither a stray node nor an emptied majority takes the hub of a cluster that is down" {
+	at_hub <<'END'
+attach_three
+kv put counter 0
+kv wait caught-up
+sleep 2
+stop n1 n2 n3
+attach n4 --nodes n4
+refuses "is down, and another cluster (n4) does not replace it"
+stop n4
+rm -r n1 n2
+for n in n1 n2; do attach $n --nodes n1,n2; done
+refuses "the cluster of 'n3' is down"
+END
+}
+
 @test "a stray node that connects first gives way to the cluster" {
 	at_hub <<'END'
 attach n4 --nodes n4
@@ -113,6 +129,8 @@ sleep 1
 counts n1 5
 stop n1 n2
 attach m1 --nodes m1
+refuses "the cluster of 'n1' is down"
+kv net forget n1
 counts m1 1
 END
 }

@@ -67,12 +67,12 @@ with_nodes() {
 	END
 }
 
-@test "a leader with another entry hands over the leadership, and forwards reads" {
+@test "a node with another entry does not get or keep the leadership, and forwards reads" {
 	with_nodes <<-'END'
 		kv put x original
 		kv transfer n1
 		damage n3
-		kv -t 30s transfer n3
+		kv -t 30s transfer n3 2>error || grep outvoted error
 		differ 'n[12] and n3'
 		[ "$(kv wait leader)" != n3 ]
 		[ "$(kv --to n3 get x)" = original ]

@@ -103,6 +103,8 @@ setup() {
 	mv saved ours/n1
 	cp other/n1/*.log ours/n1/
 	assert_refused snapshot
+	rm ours/n1/*.snapshot
+	assert_refused manifest
 }
 
 @test "a node refuses to start with one segment of another cluster, and salvage refuses it too" {

@@ -66,6 +66,7 @@ at_hub() {
 			fi
 		done
 		kv -t 10s put key 0
+		kv transfer n5
 		start n1 --nodes n1,n2,n3
 		kv -t 15s wait caught-up
 		kv transfer n1
@@ -88,6 +89,14 @@ at_hub() {
 		start n3 --nodes n1,n2,n3
 		kv put key 1
 		kv wait caught-up
+	EOF
+}
+
+@test "empty nodes that wait for a member serve no stale read" {
+	at_hub <<-'EOF'
+		for n in n1 n2; do start $n --nodes n1,n2,n3; done
+		sleep 1
+		kv -t 2s get --stale key 2>error || grep 'this node is empty and has no leader' error
 	EOF
 }
 

@@ -28,6 +28,17 @@ with_outvoted_replica() {
 	assert_output $'250\n[false,["n2"]]\n0\nnull'
 }
 
+@test "neither a leave nor a salvage makes an outvoted replica's state the store's" {
+	with_outvoted_replica <<-'.'
+		kv leave n3
+		kv leave n1 2>&1 | grep -o 'all remaining voters would be outvoted'
+		stop
+		$NODE --salvage n2 n1 n3 2>error | grep -o '"balance".*' | grep -o '"value":[0-9]*'
+		grep -o "node 'n2' is outvoted" error
+	.
+	assert_output $'all remaining voters would be outvoted\n"value":250\nnode \'n2\' is outvoted'
+}
+
 @test "stale reads and backups for any node come from the majority, or fail with the cause" {
 	with_outvoted_replica <<-'.'
 		for _ in 1 2 3; do kv get --stale balance; kv backup --stale - | grep -o '"balance".*' | grep -o '100\|250'; done | uniq

@@ -241,15 +241,15 @@ static uint64_t number_of(const struct wire_value *field)
 
 static void read_status(struct store *s, const struct wire_line *status)
 {
-	enum { CLUSTER_ID, RESTORE_ID, VOTERS, KEYS, SESSIONS, LEASES, WAITING, FIELDS };
+	enum { CLUSTER_ID, RESTORE_ID, VOTERS, KEYS, SESSIONS, LEASES, REGISTERS, WAITING, FIELDS };
 	struct wire_value field[FIELDS];
 	struct tenant *t = &s->tenant;
 
-	wire_line_body(WIRE_NAMES("cluster_id", "cluster", "voters", "keys", "sessions", "leases", "waiting"), status, field);
+	wire_line_body(WIRE_NAMES("cluster_id", "cluster", "voters", "keys", "sessions", "leases", "registers", "waiting"), status, field);
 	set_cluster_id(s, number_of(&field[CLUSTER_ID]));
 	set_voters(t, &field[VOTERS]);
 	t->is_restored = number_of(&field[RESTORE_ID]);
-	t->has_data = number_of(&field[KEYS]) || number_of(&field[SESSIONS]) || number_of(&field[LEASES]);
+	t->has_data = number_of(&field[KEYS]) || number_of(&field[SESSIONS]) || number_of(&field[LEASES]) || number_of(&field[REGISTERS]);
 	/* A waiting request may be a write.  The state of a --machine program is unknown. */
 	t->has_data |= t->cluster_id && (number_of(&field[WAITING]) || !field[KEYS].kind);
 	t->is_current = true;

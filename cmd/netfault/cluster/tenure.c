@@ -104,10 +104,10 @@ static bool has_quorum(const struct claimant *c)
 
 /* --- The rules --- */
 
-/* True if the cluster of `former` has lost its majority to the claimant for good. */
+/* True if the cluster of `former` has lost its majority to the claimant for good.  Emptied directories alone do not show that. */
 static bool displaces(struct group g, const struct claimant *c, const struct tenant *former)
 {
-	return c->first->cluster_id && has_quorum(c) && 2 * count_taken(g, c, former) > former->voter_count;
+	return c->first->cluster_id && c->first->is_restored && has_quorum(c) && 2 * count_taken(g, c, former) > former->voter_count;
 }
 
 /* True if the operator has made a node of the rival the start of a new cluster, and the rival cannot serve. */
@@ -152,13 +152,15 @@ static const struct claimant *find_winner(struct group g, const struct claimant 
 	return nullptr;
 }
 
-/* Returns a node of the holder for whose return a rejected cluster must wait, or nullptr. */
+/* Returns a node of the holder for whose return another cluster must wait, or nullptr. */
 static const struct tenant *find_absent_holder(struct group g, const struct claimant *c)
 {
-	for (size_t i = 0; c->is_rejected && i < g.count; i++) {
+	for (size_t i = 0; i < g.count; i++) {
 		const struct tenant *t = g.tenant[i];
+		/* A node without an id may be about to enter the holder's cluster. */
+		bool is_newcomer = c->first->cluster_id && !c->first->is_restored && !t->is_current && t->has_data;
 
-		if (t->is_holder && t->cluster_id != c->first->cluster_id && !displaces(g, c, t))
+		if ((c->is_rejected || is_newcomer) && t->is_holder && t->cluster_id != c->first->cluster_id && !displaces(g, c, t))
 			return t;
 	}
 	return nullptr;

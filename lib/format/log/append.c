@@ -149,5 +149,6 @@ void store_flush_end(struct store *s)
 	s->durable_end = (struct store_pos){ last->segment, last->offset + (uint32_t)last->len };
 	buf_clear(&s->flushing.bytes, STORE_KEEP_BYTES);
 	s->flushing.pieces = 0;
+	s->flushing.cluster_id = 0;
 	s->flush_under_way = false;
 }

@@ -81,6 +81,8 @@ int store_flush(struct store *s, struct store_report *report)
 		s->written_bytes += p->len;
 		bytes += p->len;
 	}
+	if (s->flushing.cluster_id && manifest_raise(s, (struct manifest){ .cluster_id = s->flushing.cluster_id }, report))
+		return STORE_ESYSTEM;
 	space_update_allocated(s);
 	atomic_store(&s->wants_spare, wants_spare(s, p[-1].offset + p[-1].len));
 	s->failed = false;

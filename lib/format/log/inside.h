@@ -72,6 +72,7 @@ struct batch {
 	struct buf bytes;
 	struct piece *piece;
 	size_t pieces, room;
+	uint64_t cluster_id;            /* a new one that these records state, or 0 */
 };
 
 /* A segment that is open for writing; fd -1: none. */
@@ -116,6 +117,7 @@ struct manifest {
 	uint64_t first, last;           /* the oldest segment, and the newest one with a flushed header */
 	uint64_t snapshot;              /* the newest */
 	struct store_pos needed;        /* see needed.c */
+	uint64_t cluster_id;            /* the log has a durable record of it; see origin.h */
 	struct snapshot_sum sum;        /* changes under manifest_lock and needs_lock, so either allows reading it */
 };
 

@@ -1,7 +1,7 @@
 /*
  * manifest: a small file that records which segments and which snapshot the directory must contain.
  *
- *     CRC {"first":3,"last":7,"snapshot":100,"owner":CRC of the node's id,"needed":[6,4096],"sum":[100,SUM]}
+ *     CRC {"first":3,"last":7,"snapshot":100,"owner":CRC of the node's id,"needed":[6,4096],"sum":[100,SUM],"cluster_id":ID}
  *
  * Without it, a missing oldest segment looks like one that was dropped, and an emptied newest segment looks like one
  * that was never written. `first` is durable before older segments are unlinked. `last` and `snapshot` are raised after
@@ -41,6 +41,7 @@ static struct snapshot_sum parse_sum(struct wire_walk *w)
 		return (struct snapshot_sum){};
 	if (!WIRE_TAKE(w, ",") || !wire_take_u64(w, &sum.other))
 		sum.other = sum.value;
+	(void)WIRE_TAKE(w, "]");
 	return sum;
 }
 
@@ -56,6 +57,8 @@ static bool parse_manifest(const struct store *s, struct wire_walk w, struct man
 		return false;
 	m->needed = parse_needed(&w);
 	m->sum = parse_sum(&w);
+	if (!WIRE_TAKE(&w, ",\"cluster_id\":") || !wire_take_u64(&w, &m->cluster_id))
+		m->cluster_id = 0;
 	return owner == store_crc32c(s->id_json, strlen(s->id_json));
 }
 
@@ -97,6 +100,8 @@ static void format_manifest(const struct store *s, char line[static MANIFEST_BYT
 		buf_printf(&json, ",\"needed\":[%" PRIu32 ",%" PRIu32 "]", m->needed.segment, m->needed.offset);
 	if (m->sum.index)
 		put_sum(&json, &m->sum);
+	if (m->cluster_id)
+		buf_printf(&json, ",\"cluster_id\":%" PRIu64, m->cluster_id);
 	buf_putc(&json, '}');
 	memset(line, '\n', MANIFEST_BYTES);
 	store_snapshot_line(line, json.at, json.len);
@@ -128,6 +133,8 @@ int manifest_raise(struct store *s, struct manifest to, struct store_report *rep
 	m->first = MAX(m->first, to.first);
 	m->last = MAX(m->last, to.last);
 	m->snapshot = MAX(m->snapshot, to.snapshot);
+	if (to.cluster_id)
+		m->cluster_id = to.cluster_id;
 	if (store_pos_is_before(m->needed, to.needed))
 		m->needed = to.needed;
 	pthread_mutex_lock(&s->needs_lock);

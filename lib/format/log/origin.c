@@ -19,6 +19,7 @@ struct marks {
 	char name[FOLDER_NAME_BYTES_MAX];
 	uint64_t label;
 	uint64_t cluster_id, restore_id;        /* the last ones */
+	uint64_t previous_id;                   /* the cluster id before the last one */
 	uint64_t inherited, incarnation;
 	bool has_id_record, has_damage;
 };
@@ -32,7 +33,12 @@ static bool is_data_file(const char *name)
 
 static void read_segment_record(struct marks *marks, struct wire_walk w)
 {
-	if (WIRE_TAKE(&w, "{\"cluster_id\":") && wire_take_u64(&w, &marks->cluster_id)) {
+	uint64_t id;
+
+	if (WIRE_TAKE(&w, "{\"cluster_id\":") && wire_take_u64(&w, &id)) {
+		if (id != marks->cluster_id && marks->cluster_id >= LEAST_ID)
+			marks->previous_id = marks->cluster_id;
+		marks->cluster_id = id;
 		marks->has_id_record = true;
 		if (WIRE_TAKE(&w, ",\"after\":"))
 			wire_take_u64(&w, &marks->inherited);
@@ -137,6 +143,13 @@ void store_adopt_label(struct store *s, uint64_t label)
 	pthread_mutex_unlock(&origins->lock);
 }
 
+void store_adopt_cluster_id(struct store *s, uint64_t id)
+{
+	store_adopt_label(s, id);
+	if (id >= LEAST_ID)
+		s->pending.cluster_id = id;
+}
+
 bool origin_adopt_snapshot(struct store *s, const char *name)
 {
 	uint64_t label = s->folder.fd < 0 ? 0 : read_file(&s->folder, name, false).label;
@@ -209,6 +222,19 @@ static int check_segments(const struct survey *survey, struct store_report *repo
 	return 0;
 }
 
+/* The manifest gets a new id after the log, so it may still have the one before. */
+static int check_manifest(const struct survey *survey, const struct manifest *manifest, struct store_report *report)
+{
+	const struct marks *log = &survey->reference;
+
+	if (!manifest->cluster_id || !log->label || manifest->cluster_id == log->cluster_id || manifest->cluster_id == log->previous_id)
+		return 0;
+	for (size_t i = 0; i < survey->count; i++)
+		if (survey->file[i].has_id_record && survey->file[i].label == manifest->cluster_id)
+			return 0;
+	return refuse(survey->folder, STORE_MANIFEST_NAME, log->name, report);
+}
+
 /* Without a manifest, any snapshot may have been listed. */
 static bool is_listed(const struct manifest *manifest, uint64_t index)
 {
@@ -267,6 +293,11 @@ int origin_check_directory(struct store *s, struct store_report *report)
 		rc = check_segments(&survey, report);
 	if (!rc)
 		rc = check_snapshots(&survey, &s->manifest, report);
+	if (!rc)
+		rc = check_manifest(&survey, &s->manifest, report);
+	/* The replay writes the manifest, once it has made the log durable. */
+	if (survey.reference.cluster_id >= LEAST_ID)
+		s->manifest.cluster_id = survey.reference.cluster_id;
 	for (size_t i = 0; i < survey.count; i++)
 		store_adopt_label(s, survey.file[i].label);
 	store_adopt_label(s, survey.reference.cluster_id);

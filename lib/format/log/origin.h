@@ -4,10 +4,10 @@
  * A file's *label* names its cluster.  It is the first cluster id in a segment, and the cluster id or else the restore id in a
  * snapshot's header.  A file without a label, such as a snapshot of release 0.6.0, counts as the node's own.
  *
- * At a start, the newest segment with a record of the cluster id is the *reference*.  The directory is refused if another file
- * contradicts it, because either of the two may be the copy.  Two differences are normal in a cluster that was created from one
- * survivor.  The survivor's older segments have the former id, but the same incarnation.  Any member may still have a snapshot
- * of the former cluster, but the manifest then lists it.
+ * At a start, the newest segment with a record of the cluster id is the *reference*.  The directory is refused if another file, or
+ * the id in the manifest, contradicts it, because either of the two may be the copy.  Two differences are normal in a cluster that
+ * was created from one survivor.  The survivor's older segments have the former id, but the same incarnation.  Any member may still
+ * have a snapshot of the former cluster, but the manifest then lists it.
  *
  * A running store knows its own labels: those of the files that its start has accepted, and those that it has adopted since.
  * A file with any other label is *foreign*.

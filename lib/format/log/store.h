@@ -246,8 +246,10 @@ bool store_has_segment(const struct store *, uint32_t segment);
 
 /* --- Files of other clusters: see origin.h --- */
 
-/* Call it before a record or a snapshot gets this cluster id or restore id. */
+/* Call it before a record or a snapshot gets this restore id. */
 void store_adopt_label(struct store *, uint64_t label);
+/* Call it with the record of a new cluster id.  The flush of that record also stores the id in the manifest. */
+void store_adopt_cluster_id(struct store *, uint64_t id);
 /* Returns the label in a snapshot's first record, or 0. */
 uint64_t store_snapshot_label(const char *header, size_t len);
 /* True if a foreign file was renamed since the last call.  The report then has both names. */

@@ -2,7 +2,6 @@
 #include "lib/base/err.h"
 #include "lib/base/write.h"
 #include "lib/format/log/folder.h"
-#include "lib/format/log/record.h"
 #include "lib/node/apply/state.h"
 #include "lib/node/kit/snapshot_text.h"
 
@@ -11,11 +10,9 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-#define FILE_NAME "mismatches"
-#define PART_NAME FILE_NAME ".part"
+#define PART_NAME MISMATCH_FILE_NAME ".part"
 
 constexpr uint64_t RETRY_NS = 1'000'000'000;
-enum { LINE_BYTES_MAX = 4096 };
 
 static struct folder *folder_of(const struct apply *a)
 {
@@ -24,50 +21,24 @@ static struct folder *folder_of(const struct apply *a)
 
 /* --- Loading --- */
 
-/* Returns false if the line is not an intact record. */
-static bool load_line(struct apply *a, const char *line, size_t len)
-{
-	enum { CLUSTER_ID, ANSWERS_DIFFERED, OUTVOTED, FIELDS };
-	struct wire_value field[FIELDS];
-	struct json_scan scan;
-	struct wire_text json;
-	uint64_t cluster_id;
-
-	if (len <= RECORD_EXTRA_BYTES || !record_whole(line, len - 1))
-		return false;
-	json = (struct wire_text){ line + RECORD_HEAD_BYTES, len - RECORD_EXTRA_BYTES };
-	if (*json.p != '{' || json_scan(&scan, json.p, json.len, nullptr, 0, nullptr))
-		return false;
-	wire_body(WIRE_NAMES("cluster_id", "answers_differed", "outvoted"), json, field);
-	if (!wire_u64(&field[CLUSTER_ID], &cluster_id))
-		return false;
-	if (cluster_id != a->view->cluster_id) {
-		a->mismatch_file.is_outdated = true;
-		return true;
-	}
-	a->mismatch_file.answers_differed = wire_true(&field[ANSWERS_DIFFERED]);
-	outvoted_load(a, &field[OUTVOTED]);
-	a->mismatch_file.is_outdated = false;
-	return true;
-}
-
 void mismatch_file_load(struct apply *a)
 {
-	char line[LINE_BYTES_MAX];
-	int fd = folder_open(folder_of(a), FILE_NAME, O_RDONLY | O_NONBLOCK);
-	ssize_t len = 0;
+	int fd = folder_open(folder_of(a), MISMATCH_FILE_NAME, O_RDONLY | O_NONBLOCK);
+	struct mismatch_record record;
+	bool is_intact;
 
 	if (fd < 0 && errno == ENOENT)
 		return;
-	if (fd >= 0) {
-		len = read(fd, line, sizeof(line));
-		close(fd);
-	}
-	if (!storage_last_index(a->storage)) {
+	is_intact = mismatch_record_read(fd, &record);
+	if (!storage_last_index(a->storage) || (is_intact && record.cluster_id != a->view->cluster_id)) {
 		a->mismatch_file.is_outdated = true;
-	} else if (len < 0 || !load_line(a, line, (size_t)len)) {
-		warn("'%s/" FILE_NAME "' is damaged, so node '%s' counts as outvoted until it agrees with a majority", folder_of(a)->path,
-		     a->env->id);
+	} else if (is_intact) {
+		outvoted_load(a, &record);
+		a->mismatch_file.answers_differed = record.answers_differed;
+		a->mismatch_file.is_outdated = false;
+	} else {
+		warn("'%s/" MISMATCH_FILE_NAME "' is damaged, so node '%s' counts as outvoted until it agrees with a majority",
+		     folder_of(a)->path, a->env->id);
 		outvoted_suspect_self(a);
 	}
 }
@@ -82,8 +53,8 @@ static void write_file(void *arg)
 	int fd = folder_open(folder, PART_NAME, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW);
 
 	m->error = 0;
-	if (fd < 0 || !write_all(fd, m->line.at, m->line.len) || folder_flush(folder, fd) || folder_rename(folder, PART_NAME, FILE_NAME) ||
-	    folder_flush_names(folder))
+	if (fd < 0 || !write_all(fd, m->line.at, m->line.len) || folder_flush(folder, fd) ||
+	    folder_rename(folder, PART_NAME, MISMATCH_FILE_NAME) || folder_flush_names(folder))
 		m->error = errno;
 	if (fd >= 0)
 		close(fd);
@@ -103,7 +74,7 @@ static void finish_writing(void *arg)
 		return;
 	}
 	if (!m->retry_ns)
-		warn("cannot write '%s/" FILE_NAME "', and will retry: %s", folder_of(a)->path, strerror(m->error));
+		warn("cannot write '%s/" MISMATCH_FILE_NAME "', and will retry: %s", folder_of(a)->path, strerror(m->error));
 	m->is_outdated = true;
 	m->retry_ns = a->env->now_ns + RETRY_NS;
 }

@@ -9,25 +9,9 @@
 
 /* --- The list --- */
 
-static uint64_t item_of(const char *name, enum difference_kind kind)
-{
-	return (uint64_t)store_crc32c(name, strlen(name)) * DIFFERENCE_KINDS + kind;
-}
-
-static bool is_listed(const struct outvoted_list *list, uint64_t item)
-{
-	for (size_t i = 0; i < list->count; i++)
-		if (list->item[i] == item)
-			return true;
-	return false;
-}
-
 bool apply_member_is_outvoted(const struct apply *a, const char *name)
 {
-	if (!a->outvoted.list.count)
-		return false;
-	return is_listed(&a->outvoted.list, item_of(name, DIFFERENCE_OF_ENTRIES)) ||
-	       is_listed(&a->outvoted.list, item_of(name, DIFFERENCE_OF_STATE));
+	return outvoted_list_has_member(&a->outvoted.list, name);
 }
 
 bool apply_is_outvoted(const struct apply *a)
@@ -70,7 +54,7 @@ void outvoted_suspect_self(struct apply *a)
 {
 	enum difference_kind kind = apply_keys(a) ? DIFFERENCE_OF_STATE : DIFFERENCE_OF_ENTRIES;
 
-	replace_list(a, &(struct outvoted_list){ .item = { item_of(a->env->id, kind) }, .count = 1 }, 1);
+	replace_list(a, &(struct outvoted_list){ .item = { outvoted_item(a->env->id, kind) }, .count = 1 }, 1);
 }
 
 /* --- The leader's review --- */
@@ -146,8 +130,8 @@ static void list_members(const struct apply *a, const struct members *members, e
 	majority = majority_offset(members, offsets);
 	releases_all = !count_voters_with(members, offsets, UNKNOWN_OFFSET) && are_all_voters_listed(a, members);
 	for (uint32_t i = 0; i < members->count; i++) {
-		uint64_t item = item_of(members->member[i].name, kind);
-		bool is_outvoted = is_listed(&a->outvoted.list, item);
+		uint64_t item = outvoted_item(members->member[i].name, kind);
+		bool is_outvoted = outvoted_list_has_item(&a->outvoted.list, item);
 
 		if (majority != UNKNOWN_OFFSET && offsets[i] != UNKNOWN_OFFSET)
 			is_outvoted = offsets[i] != majority;
@@ -191,37 +175,19 @@ void outvoted_put_field(const struct apply *a, bool has_checksum, struct buf *b)
 	buf_putc(b, ']');
 }
 
-static bool parse_field(const struct wire_value *field, struct outvoted_list *list, uint64_t *serial)
-{
-	struct wire_value element;
-	struct wire_walk walk;
-
-	if (field->kind != WIRE_OTHER || !wire_walk_init(&walk, field->json) || !wire_walk_next(&walk, &element) ||
-	    !wire_u64(&element, serial))
-		return false;
-	for (list->count = 0; wire_walk_next(&walk, &element); list->count++)
-		if (list->count == sizeof(list->item) / sizeof(*list->item) || !wire_u64(&element, &list->item[list->count]))
-			return false;
-	return true;
-}
-
 void apply_read_outvoted(struct apply *a, struct wire_text peer, const struct wire_value *field)
 {
 	struct outvoted_list list;
 	uint64_t serial;
 
-	if (!parse_field(field, &list, &serial))
+	if (!outvoted_list_parse(field, &list, &serial))
 		return;
 	/* Two leaders may have given the same number to different lists. */
 	if (serial > a->outvoted.serial || (serial == a->outvoted.serial && wire_text_is(peer, a->view->leader)))
 		replace_list(a, &list, serial);
 }
 
-void outvoted_load(struct apply *a, const struct wire_value *field)
+void outvoted_load(struct apply *a, const struct mismatch_record *record)
 {
-	struct outvoted_list list;
-	uint64_t serial;
-
-	if (parse_field(field, &list, &serial))
-		replace_list(a, &list, serial);
+	replace_list(a, &record->outvoted, record->serial);
 }

@@ -19,18 +19,12 @@
 #define NODE_APPLY_OUTVOTED_H
 
 #include "lib/node/apply/apply.h"
-
-enum difference_kind { DIFFERENCE_OF_ENTRIES, DIFFERENCE_OF_STATE, DIFFERENCE_KINDS };
+#include "lib/node/kit/mismatch_record.h"
 
 /* The result of the last comparison with a peer.  Two peers agree if their offsets are equal. */
 struct difference {
 	uint64_t epoch, index;          /* of the comparison; index 0: there was none */
 	uint64_t offset;                /* its sum minus this node's */
-};
-
-struct outvoted_list {
-	uint64_t item[DIFFERENCE_KINDS * MEMBERS_MAX];
-	size_t count;
 };
 
 struct outvoted {
@@ -47,8 +41,7 @@ void outvoted_turn(struct apply *);
 bool outvoted_needs_round(const struct apply *);
 /* Appends the field.  An empty list accompanies only a checksum. */
 void outvoted_put_field(const struct apply *, bool has_checksum, struct buf *message);
-/* Takes the list from that field, as this node has stored it. */
-void outvoted_load(struct apply *, const struct wire_value *field);
+void outvoted_load(struct apply *, const struct mismatch_record *);
 /* In place of a stored list that is lost: lists this node, so that it has to be compared again. */
 void outvoted_suspect_self(struct apply *);
 

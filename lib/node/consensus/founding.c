@@ -192,6 +192,7 @@ void consensus_watch_founding(struct consensus *c)
 	struct founding *f = &c->founding;
 	bool *is_logged = nullptr;
 
+	initial_members_turn(c);
 	if (!view_is_founding(&c->view) || f->was_outsider || c->env->now_ns - c->started_ns < FOUNDING_WARNING_NS)
 		return;
 	if (data_holder(c))

@@ -42,7 +42,7 @@ void identity_record(struct consensus *c)
 void identity_set(struct consensus *c, uint64_t id)
 {
 	c->view.cluster_id = id;
-	store_adopt_label(storage_store(c->storage), id);
+	store_adopt_cluster_id(storage_store(c->storage), id);
 	c->identity.recorded |= id != IDENTITY_NONE;
 	identity_record(c);
 	c->identity.suspect_ns = 0;

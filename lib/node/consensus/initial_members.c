@@ -82,9 +82,9 @@ static void log_running_cluster(struct consensus *c)
 {
 	struct buf text = {};
 
-	if (c->initial.is_logged || consensus_is_outsider(c))
+	if (c->initial.has_met_cluster || consensus_is_outsider(c))
 		return;
-	c->initial.is_logged = true;
+	c->initial.has_met_cluster = true;
 	initial_members_explain(c, &text);
 	warn("node '%s' takes its members from the running cluster; %.*s", c->env->id, (int)text.len, text.at);
 	buf_release(&text);
@@ -106,4 +106,19 @@ bool initial_members_admit(struct consensus *c, const struct wire_line *line)
 	if (wire_text_is(line->type, "hello"))
 		outbox_send(c->outbox, c->initial.peer, "\"type\":\"other_members\"");
 	return false;
+}
+
+/* The protocol requests its re-admission only from the nodes of its own list, which may omit the leader. */
+void initial_members_turn(struct consensus *c)
+{
+	struct initial_members *initial = &c->initial;
+	struct standing standing;
+
+	if (!initial->has_met_cluster || c->env->now_ns < initial->request_ns || !*c->view.leader ||
+	    members_find(&initial->own, c->view.leader))
+		return;
+	initial->request_ns = c->env->now_ns + c->env->options->election_max_ns;
+	consensus_standing(c, &standing);
+	if (is_same_list(&initial->own, &standing.members))
+		c->protocol->request_readmission(c->driver, c->view.leader);
 }

@@ -26,7 +26,8 @@ struct initial_members {
 	char peer[WIRE_NAME_BYTES_MAX + 1];
 	struct members theirs;
 	bool peer_has_cluster;
-	bool is_logged;
+	bool has_met_cluster;           /* some such peer had an id */
+	uint64_t request_ns;            /* the earliest time for the next request of a re-admission */
 };
 
 void initial_members_open(struct consensus *, const struct members *);
@@ -34,6 +35,7 @@ void initial_members_open(struct consensus *, const struct members *);
 void initial_members_put(const struct consensus *, struct buf *message);
 /* Returns false if the message must be dropped for its list. */
 bool initial_members_admit(struct consensus *, const struct wire_line *);
+void initial_members_turn(struct consensus *);
 /* True if the message states another list, which is then stored. */
 bool initial_members_differ(struct consensus *, const struct wire_line *);
 /* Appends the stored list and this node's. */

@@ -237,11 +237,32 @@ static void pass_to_leader(struct requests *r, struct waiting *w, const char *na
 	env_repeat_turn(r->env);
 }
 
+/* Without this member, the store would have no state that a majority has confirmed. */
+static bool is_last_trusted_voter(const struct requests *r, const char *name)
+{
+	struct members all;
+	bool has_outvoted = false;
+
+	consensus_members(r->consensus, &all);
+	for (const struct member *m = all.member; m < all.member + all.count; m++) {
+		if (!m->voter || !strcmp(m->name, name))
+			continue;
+		if (!apply_member_is_outvoted(r->apply, m->name))
+			return false;
+		has_outvoted = true;
+	}
+	return has_outvoted;
+}
+
 static void propose(struct requests *r, struct waiting *w, const char *name)
 {
 	enum admin_kind kind = kind_of(w);
 	const struct outcome *outcome;
 
+	if (kind == ADMIN_LEAVE && is_last_trusted_voter(r, name)) {
+		wait_fail_with(r, w, (struct wire_failure){ WIRE_ABORT, REASON_OUTVOTED, "all remaining voters would be outvoted" });
+		return;
+	}
 	if (kind == ADMIN_TRANSFER)
 		outcome = consensus_try_transfer(r->consensus, name);
 	else

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#define ERROR_EMPTY "this node is empty and has no leader, so another member may hold the data"
 #define ERROR_OTHER_CLUSTER "this node has no leader, and another member belongs to a different cluster: run `kv health`"
 
 constexpr uint64_t POLL_EVERY_NS = 1'000'000'000;
@@ -35,6 +36,14 @@ static bool is_listed(struct requests *r)
 	return l->is_listed;
 }
 
+static bool has_other_members(const struct requests *r)
+{
+	struct members members;
+
+	consensus_members(r->consensus, &members);
+	return members.count > 1;
+}
+
 /* A leader that is removing itself still has the newest state. */
 struct wire_failure local_state_refusal(struct requests *r)
 {
@@ -42,6 +51,8 @@ struct wire_failure local_state_refusal(struct requests *r)
 		return (struct wire_failure){ WIRE_UNAVAILABLE, REASON_OUTVOTED, ERROR_OUTVOTED ": use another node" };
 	if (!r->view->leads && (r->local_state->is_removed || !is_listed(r)))
 		return (struct wire_failure){ WIRE_UNAVAILABLE, REASON_NOT_MEMBER, ERROR_NOT_MEMBER };
+	if (!*r->view->leader && !storage_last_index(r->storage) && has_other_members(r))
+		return (struct wire_failure){ WIRE_UNAVAILABLE, REASON_NO_LEADER, ERROR_EMPTY };
 	if (!*r->view->leader && r->local_state->strangers.count)
 		return (struct wire_failure){ WIRE_UNAVAILABLE, REASON_NO_QUORUM, ERROR_OTHER_CLUSTER };
 	return (struct wire_failure){};

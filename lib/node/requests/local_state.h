@@ -2,7 +2,8 @@
  * local_state: decides whether a stale read or a backup may come from this node's state.
  *
  * A client that names the node always gets that state.  A request for any node never gets the state of a node that is outvoted
- * (apply/outvoted.h), or that is not a member.  The error is 11, after which a router chooses another node.
+ * (apply/outvoted.h), that is not a member, or that is empty and has no leader.  The error is 11, after which a router chooses
+ * another node.
  *
  * A node that was removed while it was down or cut off still lists itself, and has no leader.  So the first such request at a
  * node without a leader starts a poll of the other members' statuses, and waits for it, for at most an election timeout.  The

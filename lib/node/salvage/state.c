@@ -1,10 +1,14 @@
 /* state: builds the state of a salvage from a snapshot and the chosen entries. */
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/base/path.h"
+#include "lib/node/kit/mismatch_record.h"
 #include "lib/node/keys/batch.h"
 #include "lib/node/salvage/job.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
+#include <stdlib.h>
 
 enum { REPLY_KEEP_BYTES = 1 << 16 };
 
@@ -59,6 +63,22 @@ static bool is_foreign(const struct sources *all, const struct source *source, u
 	return has_id && (!has_restore_id || index > later(source->inherited, source->facts->manifest_snapshot));
 }
 
+/* The list with the highest serial number is the newest.  The record of another cluster has no effect, as at a start. */
+static bool is_outvoted(const struct sources *all, const struct source *source)
+{
+	struct mismatch_record newest = {}, record;
+
+	for (const struct source *s = all->source; s < all->source + all->count; s++) {
+		char *path = path_of(s->path, MISMATCH_FILE_NAME);
+
+		if (mismatch_record_read(open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), &record) && record.serial > newest.serial &&
+		    (record.cluster_id == s->cluster_id || !identity_is_id(s->cluster_id)))
+			newest = record;
+		free(path);
+	}
+	return outvoted_list_has_member(&newest.outvoted, source->name);
+}
+
 /* Every check of a snapshot's file belongs here.  Keeps its header in the job. */
 static bool is_intact(struct job *job, struct source *source, uint64_t index)
 {
@@ -75,6 +95,11 @@ static bool is_intact(struct job *job, struct source *source, uint64_t index)
 		return false;
 	if (is_foreign(&job->sources, source, index, &job->base_header)) {
 		warn("ignoring the snapshot at index %" PRIu64 " in '%s', which belongs to another cluster", index, source->path);
+		return false;
+	}
+	if (is_outvoted(&job->sources, source)) {
+		warn("ignoring the snapshot at index %" PRIu64 " in '%s', because node '%s' is outvoted; to use it anyway, delete each "
+		     "directory's file '" MISMATCH_FILE_NAME "'", index, source->path, source->name);
 		return false;
 	}
 	require_kind(job, reader.is_program);
