@@ -53,8 +53,19 @@ static void add_node(struct claimant *c, const struct tenant *t)
 	}
 	c->voters_up += lists(t, t);
 	c->has_data |= t->has_data;
-	c->has_served |= t->is_holder && t->end->was_chosen;
+	c->has_served |= t->has_served;
 	c->is_rejected |= t->is_rejected;
+}
+
+/* A cluster that has served through a node that is now down, or has another directory, has still served. */
+static void note_service(struct group g)
+{
+	bool has_served = false;
+
+	for (size_t i = 0; i < g.count; i++)
+		has_served |= g.tenant[i]->is_holder && (g.tenant[i]->has_served || g.tenant[i]->end->was_chosen);
+	for (size_t i = 0; i < g.count; i++)
+		g.tenant[i]->has_served = has_served && g.tenant[i]->is_holder;
 }
 
 /* `found` has room for one claimant per tenant.  Returns their number. */
@@ -62,6 +73,7 @@ static size_t find_claimants(struct group g, struct claimant *found)
 {
 	size_t count = 0;
 
+	note_service(g);
 	for (size_t i = 0; i < g.count; i++) {
 		const struct tenant *t = g.tenant[i];
 		size_t at = 0;
@@ -74,11 +86,6 @@ static size_t find_claimants(struct group g, struct claimant *found)
 			found[count++] = (struct claimant){ .first = t };
 		add_node(&found[at], t);
 	}
-	/* A cluster that has served through a node that is now down has still served. */
-	for (size_t i = 0; i < g.count; i++)
-		for (struct claimant *c = found; c < found + count; c++)
-			if (g.tenant[i]->cluster_id && g.tenant[i]->cluster_id == c->first->cluster_id)
-				c->has_served |= g.tenant[i]->is_holder && g.tenant[i]->end->was_chosen;
 	return count;
 }
 
@@ -157,8 +164,8 @@ static const struct tenant *find_absent_holder(struct group g, const struct clai
 {
 	for (size_t i = 0; i < g.count; i++) {
 		const struct tenant *t = g.tenant[i];
-		/* A node without an id may be about to enter the holder's cluster. */
-		bool is_newcomer = c->first->cluster_id && !c->first->is_restored && !t->is_current && t->has_data;
+		/* A node without an id that lists the holder's node waits for it by itself. */
+		bool is_newcomer = !t->is_current && t->has_served && !c->first->is_restored && (c->first->cluster_id || !lists(c->first, t));
 
 		if ((c->is_rejected || is_newcomer) && t->is_holder && t->cluster_id != c->first->cluster_id && !displaces(g, c, t))
 			return t;

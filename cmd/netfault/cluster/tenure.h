@@ -26,6 +26,7 @@ struct tenant {
 
 	/* Written by tenure.c: */
 	bool is_holder, is_rejected;
+	bool has_served;                /* it is a holder, and some holder has got a request */
 };
 
 struct tenure_verdict {
