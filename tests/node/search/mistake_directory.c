@@ -303,13 +303,13 @@ static void put_back_own_files(struct node *n)
 	note_own_directory(n);
 }
 
-/* The node has run with the copies. It may depend on those of a peer, and what they have overwritten is damage. */
+/* The node has run with the copies. It may depend on a peer's snapshot, and what they have overwritten is damage. */
 static void remove_foreign_files(struct node *n)
 {
 	const struct mistake *m = mistake_of(n);
 
 	for (const struct copied_file *copy = m->copy; copy < m->copy + m->copies; copy++)
-		if (m->is_foreign && copy_is_unchanged(n, copy))
+		if ((m->is_foreign || strstr(copy->name, ".log")) && copy_is_unchanged(n, copy))
 			unlink(path_in(n->name, copy->name));
 	n->damaged = m->has_overwritten;
 }
