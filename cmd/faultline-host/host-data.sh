@@ -26,6 +26,8 @@ has_store() {
 
 is_volatile() { [ -n "$option_place" ] && has_option volatile; }
 
+is_restoring() { [ -n "$option_place" ] && has_option restore; }
+
 # True if an empty node would create a cluster by itself.
 is_single() { [ "$host_count" = 1 ] && [ -z "$join" ] && ! is_volatile; }
 
@@ -56,11 +58,23 @@ find_misspelled_data() {
 	done
 }
 
+# Prints the name of another host that has had a store in this data directory.  Fails if there is none.
+find_former_name() {
+	for other in "$data"/*.has-data; do
+		other=${other%.has-data}
+		! has_store "$other" || { printf '%s\n' "${other##*/}"; return 0; }
+	done
+	return 1
+}
+
 # Prints why the node must not start with an empty directory, if there is a reason.
 empty_start_obstacle() {
-	has_vanished && ! is_volatile || return 0
+	has_vanished && ! is_volatile && ! is_restoring || return 0
 	if [ -e "$record" ] && is_single; then
 		describe_loss
+	elif is_single && [ ! -e "$node_data" ] && other=$(find_former_name); then
+		printf '%s %s\n' "name '$name': '$data' has the store of a host named '$other': correct the setting." \
+			"To start a second, empty store there, run \`mkdir $(shell_word "$node_data")\`"
 	elif [ "$node_data" = "$data/$name" ]; then
 		other=$(find_misspelled_data)
 		[ -z "$other" ] || printf '%s %s\n' "data '$data': the node's data is in '$other/$name':" \

@@ -44,6 +44,12 @@ void raft_driver_report(struct raft_driver *d)
 	}
 }
 
+/* True if all initial members have replied, and the node only listens for later members. */
+static bool is_about_to_vote(const struct raft_driver *d)
+{
+	return !d->joins && !raft_forgot(d->core) && !raft_unheard(d->core, 0);
+}
+
 /*
  * A voter without an id may have missed the end of its own cluster's founding, or may be founding a second cluster.  In the second
  * case the members of the first cluster know another directory of this name.
@@ -57,7 +63,7 @@ bool raft_driver_same_cluster(void *p, bool from_member, bool from_leader)
 
 	(void)from_member, (void)from_leader;
 	/* Only a message that reaches the core stops it from founding another cluster under the adopted id. */
-	if (!raft_votes(d->core))
+	if (!raft_votes(d->core) && !is_about_to_vote(d))
 		return m != nullptr;
 	if (!config->count || !d->incarnation)
 		return true;

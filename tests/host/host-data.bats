@@ -37,6 +37,15 @@ assert_refused() {
 	done
 }
 
+@test "a single host does not start an empty store beside the one of its former name" {
+	mkdir -p data/old
+	touch data/old.has-data data/old/00000001.log
+	configure data
+	assert_refused "has the store of a host named 'old'"
+	mkdir data/n1
+	run -0 faultline-host -f n1/host check
+}
+
 @test "a single host starts without its files only after the reset that its message names" {
 	configure data
 	start_with_key

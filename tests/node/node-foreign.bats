@@ -138,6 +138,14 @@ setup() {
 	grep -q '"value":"ours"' backup
 }
 
+@test "salvage does not count the index of another cluster's newer snapshot as committed" {
+	create ours 1 4
+	create other 2 8
+	cp other/n1/*.snapshot ours/n1/
+	"$NODE" --salvage ours/n? >backup 2>log
+	grep -q '"value":"ours"' backup
+}
+
 @test "a survivor and its joiner restart with the former cluster's snapshot, but not with a later one" {
 	create ours 1 60
 	request 1000 n1 '"type":"snapshot"' | simulate ours 2 2

@@ -294,7 +294,7 @@ greetings() {
 
 # voter DIR: makes its directory.
 voter() {
-	greetings | "$NODE" --lockstep --id n1 --nodes n1,n2,n3 --seed 1 --data "$1" >/dev/null
+	greetings | "$NODE" --lockstep --id n1 --nodes n1,n2,n3 --seed 1 --data "$1" --start-with-majority >/dev/null
 }
 
 # ---- a disk that fails ----

@@ -2,7 +2,7 @@
 # raft-node among those who do it harm: histories in which a definite answer would be a lie, logs and snapshots as no honest
 # leader sends them.
 # bats file_tags=tool:raft-node,tier:quick,each-protocol
-# inputs: $NODE
+# inputs: $NODE tests/node/edit-log
 
 load node.bash
 
@@ -132,6 +132,7 @@ outcome() {
 		3 c1 {"type":"snapshot","msg_id":2}
 		> *
 	END
+	"$BATS_TEST_DIRNAME/edit-log" '"cluster_id"' '"ignored"' other/*.snapshot     # the scripted leader has no id
 	data=$(jq -Rs . other/*.snapshot)
 	{
 		follower 10

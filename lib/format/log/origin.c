@@ -273,13 +273,22 @@ static int check_snapshots(const struct survey *survey, const struct manifest *m
 	return 0;
 }
 
-int origin_check_segments(struct folder *folder, struct store_report *report)
+int origin_check_remains(struct folder *folder, const struct manifest *manifest, void (*ignore)(void *ctx, uint64_t index), void *ctx,
+			 struct store_report *report)
 {
 	struct survey survey = { .folder = folder };
 	int rc = survey_directory(&survey, report);
 
 	if (!rc)
 		rc = check_segments(&survey, report);
+	if (!rc)
+		rc = check_manifest(&survey, manifest, report);
+	for (size_t i = 0; i < survey.count && !rc && survey.reference.label; i++) {
+		const struct marks *file = &survey.file[i];
+
+		if (!file->has_id_record && file->label && contradicts_log(&survey.reference, manifest, file))
+			ignore(ctx, store_snapshot_index(file->name, ".snapshot"));
+	}
 	free(survey.file);
 	return rc;
 }

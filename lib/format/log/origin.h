@@ -20,6 +20,8 @@
 
 #include "lib/format/log/folder.h"
 
+struct manifest;
+
 struct origins {
 	pthread_mutex_t lock;
 	uint64_t *own;                  /* labels */
@@ -33,9 +35,10 @@ void origin_release(struct origins *);
 /* STORE_EFOREIGN if the directory has files of several clusters.  Call it once the manifest is read. */
 [[nodiscard]]
 int origin_check_directory(struct store *, struct store_report *);
-/* The same for the segments alone, in a directory that no store has opened. */
+/* The same for a salvage, except that it passes each foreign snapshot to `ignore`. */
 [[nodiscard]]
-int origin_check_segments(struct folder *, struct store_report *);
+int origin_check_remains(struct folder *, const struct manifest *, void (*ignore)(void *ctx, uint64_t index), void *ctx,
+			 struct store_report *);
 
 /* The calls from here on may run in any thread. */
 

@@ -84,7 +84,7 @@ static bool is_owner(struct remains *r, uint64_t owner)
 
 static void read_manifest(struct remains *r)
 {
-	enum { FIRST, LAST, SNAPSHOT, OWNER, NEEDED, SUM, FIELDS };
+	enum { FIRST, LAST, SNAPSHOT, OWNER, NEEDED, SUM, CLUSTER_ID, FIELDS };
 	char line[MANIFEST_BYTES];
 	int fd = open_file(r, STORE_MANIFEST_NAME);
 	ssize_t len = fd < 0 ? -1 : pread(fd, line, sizeof(line), 0);
@@ -99,13 +99,14 @@ static void read_manifest(struct remains *r)
 	if (!end || !record_whole(line, (size_t)(end - line)))
 		return;
 	json.len = (size_t)(end - json.p);
-	wire_body(WIRE_NAMES("first", "last", "snapshot", "owner", "needed", "sum"), json, field);
+	wire_body(WIRE_NAMES("first", "last", "snapshot", "owner", "needed", "sum", "cluster_id"), json, field);
 	if (!wire_u64(&field[OWNER], &owner) || !is_owner(r, owner))
 		return;
 	r->facts.has_manifest = true;
 	r->facts.owner = (uint32_t)owner;
 	wire_u64(&field[FIRST], &r->first);
 	wire_u64(&field[LAST], &r->last);
+	wire_u64(&field[CLUSTER_ID], &r->cluster_id);
 	wire_u64(&field[SNAPSHOT], &r->facts.manifest_snapshot);
 	r->facts.newest_snapshot = later(r->facts.newest_snapshot, r->facts.manifest_snapshot);
 	if (parse_numbers(&field[NEEDED], number) == 2)
@@ -181,9 +182,27 @@ int remains_open(struct remains **out, const char *path, struct store_report *re
 	return rc;
 }
 
+static void ignore_snapshot(void *ctx, uint64_t index)
+{
+	struct remains_facts *facts = ctx;
+	size_t kept = 0;
+
+	facts->foreign_snapshot = index;
+	facts->newest_snapshot = facts->manifest_snapshot;
+	for (size_t i = 0; i < facts->snapshots; i++) {
+		if (facts->snapshot[i] == index)
+			continue;
+		facts->newest_snapshot = later(facts->newest_snapshot, facts->snapshot[i]);
+		facts->snapshot[kept++] = facts->snapshot[i];
+	}
+	facts->snapshots = kept;
+}
+
 int remains_check_origin(struct remains *r, struct store_report *report)
 {
-	return origin_check_segments(&r->folder, report);
+	struct manifest manifest = { .first = r->first, .snapshot = r->facts.manifest_snapshot, .sum = r->sum, .cluster_id = r->cluster_id };
+
+	return origin_check_remains(&r->folder, &manifest, ignore_snapshot, &r->facts, report);
 }
 
 void remains_close(struct remains *r)

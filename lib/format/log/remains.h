@@ -48,6 +48,7 @@ struct remains_facts {
 	uint64_t newest_snapshot;       /* in a name or in the manifest, whether or not it is intact */
 	uint64_t *snapshot;             /* the indexes of the snapshot files, ascending */
 	size_t snapshots, segments;
+	uint64_t foreign_snapshot;      /* the last index that remains_check_origin has omitted, or 0 */
 	uint64_t log_bytes;             /* of the segment files */
 	struct store_report unopened;   /* why a segment cannot be opened, or an empty text */
 	bool is_denied;                 /* the user lacks the permission to read a segment or a snapshot, which may be intact */
@@ -73,7 +74,7 @@ const struct remains_facts *remains_facts(const struct remains *);
 [[nodiscard]]
 int remains_check_owner(const struct remains *, const char *kind, const char *id, struct store_report *);
 
-/* STORE_EFOREIGN if the segments belong to several clusters. */
+/* Omits the snapshots of other clusters from the facts.  STORE_EFOREIGN: the segments and the manifest belong to several clusters. */
 [[nodiscard]]
 int remains_check_origin(struct remains *, struct store_report *);
 

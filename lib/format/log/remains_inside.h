@@ -27,6 +27,7 @@ struct remains {
 	uint64_t first, last;           /* the manifest's segments, or 0 */
 	struct store_pos needed;        /* from the manifest: a start reads nothing before it */
 	struct snapshot_sum sum;        /* from the manifest: see sum.c */
+	uint64_t cluster_id;
 	uint64_t *segment;              /* the numbers of the files, ascending */
 	size_t segment_room, snapshot_room;
 	struct span *span;

@@ -23,6 +23,11 @@ void sources_check(int rc, const struct store_report *report)
 
 /* --- Opening --- */
 
+void sources_warn_foreign(const struct source *s, uint64_t index)
+{
+	warn("ignoring the snapshot at index %" PRIu64 " in '%s', which belongs to another cluster", index, s->path);
+}
+
 static void add_source(struct sources *all, char *path, bool is_former)
 {
 	struct source *s = &all->source[all->count];
@@ -34,6 +39,10 @@ static void add_source(struct sources *all, char *path, bool is_former)
 	free(marker);
 	sources_check(remains_open(&s->files, path, &report), &report);
 	s->facts = remains_facts(s->files);
+	if (remains_check_origin(s->files, &report) == STORE_EFOREIGN)
+		die(EXIT_DATA, "%s: move the other cluster's files out of that directory", report.text);
+	if (s->facts->foreign_snapshot)
+		sources_warn_foreign(s, s->facts->foreign_snapshot);
 	s->committed = s->highest = s->facts->newest_snapshot;
 	s->has_data = s->facts->newest_snapshot > 0;
 }
@@ -218,8 +227,6 @@ static void survey(struct sources *all)
 		const struct remains_facts *facts = s->facts;
 
 		surveyor.source = s;
-		if (remains_check_origin(s->files, &report) == STORE_EFOREIGN)
-			die(EXIT_DATA, "%s: move the other cluster's files out of that directory", report.text);
 		sources_check(remains_survey(s->files, &visitor, &report), &report);
 		remains_read_headers(s->files, survey_header, s);
 		check_header(all, s);

@@ -57,6 +57,7 @@ void sources_open(struct sources *, const struct node_options *);
 void sources_close(struct sources *);
 /* Exits unless the result of a call of remains.h is 0. */
 void sources_check(int rc, const struct store_report *);
+void sources_warn_foreign(const struct source *, uint64_t snapshot);
 
 /* Notes that this source belongs to the cluster. */
 void sources_confirm(struct sources *, const struct source *);

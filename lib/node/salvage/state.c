@@ -94,7 +94,7 @@ static bool is_intact(struct job *job, struct source *source, uint64_t index)
 	if (!reader.lines)
 		return false;
 	if (is_foreign(&job->sources, source, index, &job->base_header)) {
-		warn("ignoring the snapshot at index %" PRIu64 " in '%s', which belongs to another cluster", index, source->path);
+		sources_warn_foreign(source, index);
 		return false;
 	}
 	if (is_outvoted(&job->sources, source)) {
