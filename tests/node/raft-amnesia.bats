@@ -35,7 +35,7 @@ all_have_met() {
 
 @test "two of three begin, and the third joins them as if it had been there" {
 	echo '{"at":"0s","type":"isolate","node":"n3"}' >plan
-	start 3 "${quick[@]}" -- --plan plan
+	start 3 "${quick[@]}" --start-with-majority -- --plan plan
 	write n1 1
 	assert_status n3 '.role == "learner"'
 	net heal

@@ -107,6 +107,12 @@ static struct marks read_file(struct folder *folder, const char *name, bool whol
 	return marks;
 }
 
+/* The first segments of a restored node can end before the cluster has an id. */
+static uint64_t label_or_restore_id(struct marks marks)
+{
+	return marks.label ? marks.label : marks.restore_id;
+}
+
 /* --- Own labels --- */
 
 void origin_init(struct origins *origins)
@@ -204,6 +210,12 @@ static int refuse(const struct folder *folder, const char *name, const char *oth
 	return STORE_EFOREIGN;
 }
 
+/* A restore writes its segments before the directory has an incarnation. */
+static bool is_restored_elsewhere(const struct marks *segment, const struct marks *reference)
+{
+	return !segment->label && segment->inherited && !reference->restore_id && !reference->inherited && !reference->has_damage;
+}
+
 static int check_segments(const struct survey *survey, struct store_report *report)
 {
 	const struct marks *reference = &survey->reference;
@@ -212,6 +224,8 @@ static int check_segments(const struct survey *survey, struct store_report *repo
 		const struct marks *file = &survey->file[i];
 		uint64_t incarnation;
 
+		if (file->has_id_record && is_restored_elsewhere(file, reference))
+			return refuse(survey->folder, file->name, reference->name, report);
 		if (!file->has_id_record || !file->label || file->label == reference->label || file->label == reference->cluster_id)
 			continue;
 		/* The incarnation can follow the label. */
@@ -308,7 +322,7 @@ int origin_check_directory(struct store *s, struct store_report *report)
 	if (survey.reference.cluster_id >= LEAST_ID)
 		s->manifest.cluster_id = survey.reference.cluster_id;
 	for (size_t i = 0; i < survey.count; i++)
-		store_adopt_label(s, survey.file[i].label);
+		store_adopt_label(s, label_or_restore_id(survey.file[i]));
 	store_adopt_label(s, survey.reference.cluster_id);
 	store_adopt_label(s, survey.reference.restore_id);
 	free(survey.file);
@@ -323,7 +337,7 @@ int origin_check_file(struct store *s, int fd, const char *name, struct store_re
 
 	if (s->folder.fd < 0)
 		return 0;
-	label = read_open_file(fd, name, false).label;
+	label = label_or_restore_id(read_open_file(fd, name, false));
 	(void)lseek(fd, 0, SEEK_SET);
 	if (is_own(&s->origins, label))
 		return 0;
@@ -336,7 +350,7 @@ int origin_keep_foreign(struct store *s, const char *name)
 	char kept[FOLDER_NAME_BYTES_MAX];
 	struct stat st;
 
-	if (s->folder.fd < 0 || !is_data_file(name) || is_own(&s->origins, read_file(&s->folder, name, false).label))
+	if (s->folder.fd < 0 || !is_data_file(name) || is_own(&s->origins, label_or_restore_id(read_file(&s->folder, name, false))))
 		return 0;
 	snprintf(kept, sizeof(kept), "%s.foreign", name);
 	for (unsigned number = 2; !fstatat(s->folder.fd, kept, &st, AT_SYMLINK_NOFOLLOW); number++)
