@@ -39,6 +39,18 @@ with_outvoted_replica() {
 	assert_output $'all remaining voters would be outvoted\n"value":250\nnode \'n2\' is outvoted'
 }
 
+@test "the backup of a remote group comes from the leader if the group's first address has the outvoted node" {
+	with_outvoted_replica <<-'.'
+		stop
+		netfault --listen unix:first --peer n1=unix:net --peer n3=unix:net -n n2="$NODE --data n2" 2>>log &
+		start --peer n2=unix:first -n n1="$NODE --data n1" -n n3="$NODE --data n3"
+		kv wait caught-up
+		netfault --listen unix:router --group shop=unix:first,unix:net 2>>log &
+		kv -s unix:router -t 5s --to shop backup - | grep -o '"balance".*' | grep -o '"value":[0-9]*'
+	.
+	assert_output '"value":250'
+}
+
 @test "stale reads and backups for any node come from the majority, or fail with the cause" {
 	with_outvoted_replica <<-'.'
 		for _ in 1 2 3; do kv get --stale balance; kv backup --stale - | grep -o '"balance".*' | grep -o '100\|250'; done | uniq

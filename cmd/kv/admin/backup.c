@@ -137,6 +137,21 @@ static uint64_t patience_ns(const struct piece *p)
 	return p->number ? SECOND_NS + earlier(2 * p->took_ns, client_transit_ns(2 * p->data.len)) : FIRST_NS;
 }
 
+/* A remote group keeps using one address.  If the node there is outvoted, the request has to name that node's leader. */
+static void avoid_outvoted(struct command *c, struct request *r)
+{
+	struct request status = { .type = "status" };
+	const struct wire_line *reply = client_ask(&c->client, &status, monotonic_ns() + earlier(SECOND_NS, c->timeout_ns / 4));
+	char name[WIRE_NAME_BYTES_MAX + 1];
+	struct wire_value field[2];
+
+	if (!reply || !client_is(reply, "status_ok") || wire_text_is(reply->src, c->to))
+		return;
+	wire_line_body(WIRE_NAMES("outvoted", "leader"), reply, field);
+	if (wire_true(&field[0]) && wire_string(&field[1], name, WIRE_NAME_BYTES_MAX) && !wire_text_is(reply->src, name))
+		request_string(r, "member", name);
+}
+
 /* Fetches the next piece, or the first of a new backup if the number is 0.  False: the backup must start over. */
 static bool ask(struct command *c, struct piece *p)
 {
@@ -148,6 +163,8 @@ static bool ask(struct command *c, struct piece *p)
 	if (p->number) {
 		request_number(&r, "backup", p->number);
 		request_number(&r, "offset", p->offset);
+	} else if (strcmp(c->client.to, "*") != 0) {
+		avoid_outvoted(c, &r);
 	}
 	if (p->number && c->group) {
 		r.to = c->group;
