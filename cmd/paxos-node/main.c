@@ -191,6 +191,8 @@ int main(int argc, char **argv)
 	node_options_take_operands(&o, argv + state.operand, argc - state.operand);
 	if (own.quorums.rows && (own.quorums.count1 || own.quorums.count2))
 		die_usage("--quorum-grid cannot be used with --quorum1 or --quorum2");
+	if (o.start_with_majority)
+		die_usage("--start-with-majority applies only to raft-node: create the directory of each present member with --founding");
 	node_options_end(&o);
 	if (own.founding)
 		found(&o);

@@ -10,12 +10,8 @@
 #include "lib/node/options.h"
 #include "cmd/raft-node/driver.h"
 
-enum { START_WITH_MAJORITY = NODE_OPT_OWN };
-
 static const struct opt options[] = {
 	NODE_OPTIONS("raft"),
-	{ START_WITH_MAJORITY, "start-with-majority", nullptr,
-	  "let a majority of empty nodes create the cluster, even if an absent member may hold data", OPT_TEXT, nullptr, "Raft" },
 };
 
 static const struct opt_tool tool = {
@@ -43,8 +39,7 @@ int main(int argc, char **argv)
 	opt_init(&state, &tool, argc, argv);
 	node_options_init(&o, &raft_protocol);
 	while ((id = opt_next(&state)) != -1)
-		if (!node_options_take(&o, id, &state))
-			o.start_with_majority = true;
+		node_options_take(&o, id, &state);
 	node_options_take_operands(&o, argv + state.operand, argc - state.operand);
 	node_options_end(&o);
 	sig = node_run(&o);

@@ -229,6 +229,9 @@ bool node_options_take(struct node_options *o, int id, const struct opt_state *s
 		return true;
 	case NODE_OPT_WAIT:
 		return true;
+	case NODE_OPT_MAJORITY:
+		o->start_with_majority = true;
+		return true;
 	case NODE_OPT_PRIORITY:
 		o->priority = opt_number(state, 0, INT32_MAX);
 		return true;

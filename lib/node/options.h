@@ -13,7 +13,7 @@ enum node_option {
 	NODE_OPT_SNAPSHOT, NODE_OPT_ELECTION, NODE_OPT_HEARTBEAT, NODE_OPT_REQUEST, NODE_OPT_LEASE, NODE_OPT_LOCKSTEP,
 	NODE_OPT_SEED, NODE_OPT_MACHINE, NODE_OPT_MACHINE_TIMEOUT, NODE_OPT_METRICS, NODE_OPT_METRICS_EVERY,
 	NODE_OPT_NOTIFY, NODE_OPT_LINE, NODE_OPT_RESTORE, NODE_OPT_ANEW, NODE_OPT_WAIT, NODE_OPT_QUIET, NODE_OPT_NO_BATCH,
-	NODE_OPT_SALVAGE, NODE_OPT_SALVAGE_LOSS, NODE_OPT_MEMORY, NODE_OPT_PRIORITY, NODE_OPT_CANONICAL,
+	NODE_OPT_SALVAGE, NODE_OPT_SALVAGE_LOSS, NODE_OPT_MEMORY, NODE_OPT_PRIORITY, NODE_OPT_CANONICAL, NODE_OPT_MAJORITY,
 	NODE_OPT_OWN,                   /* a protocol's own options have numbers from here on */
 };
 
@@ -25,6 +25,8 @@ enum node_option {
 	{ NODE_OPT_JOIN, "join", NULL, "start outside the cluster, and wait for 'kv join'", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_WAIT, "wait-for-all", NULL, \
 	  "start a new cluster only with all initial members (the default)", OPT_TEXT, NULL, NULL }, \
+	{ NODE_OPT_MAJORITY, "start-with-majority", NULL, \
+	  "start a new Raft cluster without absent members, even if they may hold data", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_PRIORITY, "priority", "N", \
 	  "make the healthy voter with the highest N the leader (default 0)", OPT_TEXT, NULL, NULL }, \
 	{ NODE_OPT_ELECTION, "election-timeout", "MIN-MAX", \

@@ -42,17 +42,19 @@ piece() {
 }
 
 gone='{"type":"error","code":14,"text":"gone"}'
+up='{"type":"status_ok"}'
 
 @test "a lost connection is gone on with, and a node that has the file no more is asked for another one" {
 	size=$(wc -c <whole)
-	serve "$(piece 7 0 100)" close "$(piece 7 100 150)" "$gone" "$(piece 8 0 60)" "$(piece 8 60 "$size")"
+	serve "$up" "$(piece 7 0 100)" close "$(piece 7 100 150)" "$gone" "$up" "$(piece 8 0 60)" "$(piece 8 60 "$size")"
 	echo old >file
 	chmod 644 file
 	kv --to n1 backup file
 	cmp whole file
 	assert_equal "$(stat -c %a file)" 600
 	[ ! -e file.faultline.part ]
-	assert_equal "$(jq -c '.body | [.backup, .offset]' s.log)" "$(printf '%s\n' '[null,null]' '[7,100]' '[7,100]' '[7,150]' '[null,null]' '[8,60]')"
+	assert_equal "$(jq -c '.body | select(.type == "backup") | [.backup, .offset]' s.log)" \
+		"$(printf '%s\n' '[null,null]' '[7,100]' '[7,100]' '[7,150]' '[null,null]' '[8,60]')"
 }
 
 @test "the user's FILE.part stays after a backup that succeeds or fails" {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # A new cluster needs all its initial members, and one list of them.  The nodes connect to a hub, in virtual time.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol
-# inputs: $NODE netfault kv simtime
+# inputs: $NODE paxos-node netfault kv simtime
 
 load timing.bash
 
@@ -90,6 +90,11 @@ at_hub() {
 		kv put key 1
 		kv wait caught-up
 	EOF
+}
+
+@test "paxos-node refuses --start-with-majority, and names its own way" {
+	run -2 paxos-node --id n1 --nodes n1,n2,n3 --start-with-majority
+	assert_output --partial --founding
 }
 
 @test "empty nodes that wait for a member serve no stale read" {

@@ -345,6 +345,11 @@ int origin_check_file(struct store *s, int fd, const char *name, struct store_re
 	return STORE_ECORRUPT;
 }
 
+bool store_snapshot_is_foreign(struct store *s, int fd)
+{
+	return lseek(fd, 0, SEEK_SET) == 0 && origin_check_file(s, fd, "a snapshot", &(struct store_report){});
+}
+
 int origin_keep_foreign(struct store *s, const char *name)
 {
 	char kept[FOLDER_NAME_BYTES_MAX];

@@ -252,6 +252,8 @@ void store_adopt_label(struct store *, uint64_t label);
 void store_adopt_cluster_id(struct store *, uint64_t id);
 /* Returns the label in a snapshot's first record, or 0. */
 uint64_t store_snapshot_label(const char *header, size_t len);
+/* True if this open snapshot has been overwritten with a foreign one. */
+bool store_snapshot_is_foreign(struct store *, int fd);
 /* True if a foreign file was renamed since the last call.  The report then has both names. */
 bool store_take_foreign_report(struct store *, struct store_report *);
 

@@ -154,6 +154,8 @@ const char *apply_pending_repair(const struct apply *);
 
 /* --- Checksums of the applied entries, which replicas compare: see checksum.h --- */
 
+/* Call it when the cluster id has changed.  An empty node may have received the sums of another cluster. */
+void apply_forget_peers(struct apply *);
 /* Adds this node's checksum to a message, if it is due for that peer, and the list of outvoted.h. */
 void apply_put_checksum(struct apply *, const char *dest, struct buf *message);
 /* Compares the `checksum` field of a peer's message with this node's checksum. */

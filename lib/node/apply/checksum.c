@@ -130,6 +130,14 @@ void checksum_add(struct apply *a, uint64_t index, struct wire_text entry)
 
 /* --- Peers --- */
 
+void apply_forget_peers(struct apply *a)
+{
+	for (struct checksum_peer *p = a->checksum.peer; p < a->checksum.peer + a->checksum.peers; p++)
+		p->pending.index = 0;
+	if (!a->applied)
+		outvoted_load(a, &(struct mismatch_record){});
+}
+
 /* Members come and go.  In a full table, the peer that was sent a checksum longest ago makes way. */
 static struct checksum_peer *peer_of(struct apply *a, struct wire_text name)
 {

@@ -204,6 +204,9 @@ static void send_chunk(struct requests *r, struct backup *b, const struct origin
 	char *bytes = buf_room(&r->backups->chunk, CHUNK_BYTES + 1);
 	ssize_t len = read_at(b, offset, bytes, CHUNK_BYTES + 1), sent;
 
+	/* A copy writes the header first, so this check follows the read. */
+	if (store_snapshot_is_foreign(storage_store(r->storage), b->fd))
+		len = -1;
 	b->read_ns = r->env->now_ns;
 	buf_printf(&fields, "\"type\":\"backup_ok\",\"backup\":%" PRIu64 ",\"offset\":%" PRIu64, b->number, offset);
 	sent = len < 0 ? len : snapshot_put_chunk(&fields, bytes, (size_t)len, CHUNK_BYTES);

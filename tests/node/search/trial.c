@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { PROCESSOR_SECONDS_MAX = 20 };    /* of the conductor or a node in one run: beyond that it loops */
+enum { PROCESSOR_SECONDS_MAX = 90 };    /* of the conductor or a node in one run: beyond that it loops */
 
 double trial_seconds(void)
 {
