@@ -111,10 +111,15 @@ static bool has_quorum(const struct claimant *c)
 
 /* --- The rules --- */
 
-/* True if the cluster of `former` has lost its majority to the claimant for good.  Emptied directories alone do not show that. */
+/*
+ * True if the cluster of `former` has lost its majority to the claimant for good.  A claimant that is neither restored nor lists
+ * that node may consist of emptied nodes with a wrong list.
+ */
 static bool displaces(struct group g, const struct claimant *c, const struct tenant *former)
 {
-	return c->first->cluster_id && c->first->is_restored && has_quorum(c) && 2 * count_taken(g, c, former) > former->voter_count;
+	if (!c->first->is_restored && !lists(c->first, former))
+		return false;
+	return c->first->cluster_id && has_quorum(c) && 2 * count_taken(g, c, former) > former->voter_count;
 }
 
 /* True if the operator has made a node of the rival the start of a new cluster, and the rival cannot serve. */
