@@ -119,5 +119,6 @@ at_hub() {
 		status=0
 		kv -t 8s --to n1 get key || status=$?
 		((status == 4)) || fail "kv get exits with $status"
+		[ "$NODE" = raft-node ] || ! kv -t 2s --to n1 propose register 2 || fail "a register was chosen"
 	EOF
 }

@@ -101,17 +101,12 @@ int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store
 		return rc;
 	}
 	snapshot_name(name, f->index, ".snapshot");
-	if (origin_keep_foreign(s, name) < 0) {
-		rc = folder_fail(&s->folder, "rename", name, report);
-		snapshot_file_abandon(s, f);
-		return rc;
-	}
 	/* A file of this name is freed in steps, which must not begin before the rename is durable. */
 	replaced = folder_open(&s->folder, name, O_RDONLY | O_NONBLOCK);
 	s->publications++;
 	if (folder_flush(&s->folder, f->fd))
 		rc = folder_fail(&s->folder, "flush", part, report);
-	else if (folder_rename(&s->folder, part, name))
+	else if (origin_keep_foreign(s, name) < 0 || folder_rename(&s->folder, part, name))
 		rc = folder_fail(&s->folder, "rename", part, report);
 	s->publications++;
 	if (rc) {

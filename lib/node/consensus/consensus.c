@@ -214,6 +214,8 @@ bool consensus_put_snapshot_header(struct consensus *c, uint64_t index, struct b
 		return false;
 	if (identity_is_id(c->view.cluster_id))
 		wire_put_unless_zero(header, "cluster_id", c->view.cluster_id);
+	else
+		wire_put_unless_zero(header, "cluster", c->view.restore_id);
 	lineage_put_field(c, header, TERMS);
 	return true;
 }

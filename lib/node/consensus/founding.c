@@ -241,6 +241,16 @@ void consensus_receive_init(struct consensus *c, const struct wire_line *line)
 		consensus_receive_siblings(c, line);
 }
 
+/* The peer no longer holds data.  If its cluster has had only wrong members, that cluster's verdict on this node is void too. */
+static void note_emptied_peer(struct founding *f, struct wire_text name)
+{
+	uint32_t before = f->announced.count;
+
+	members_remove(&f->announced, name);
+	if (before && !f->announced.count)
+		f->was_outsider = false;
+}
+
 /* Only a cluster that has had this node's name as a member writes to it.  A single message may be a late one of a former cluster. */
 void founding_note_sender(struct consensus *c, const struct wire_line *line)
 {
@@ -252,6 +262,9 @@ void founding_note_sender(struct consensus *c, const struct wire_line *line)
 		f->first_contact_ns = c->env->now_ns;
 	if (node_sender(line) == IDENTITY_FOUNDING && is_member(c, line->src))
 		f->fellow_until_ns = c->env->now_ns + FELLOW_SILENT_TIMEOUTS * c->env->options->election_max_ns;
+	/* A founding voter that returns with its own directory sends no greeting. */
+	if (consensus_is_same_cluster(c, line))
+		note_emptied_peer(f, line->src);
 	if (!identity_is_id(node_sender(line)) || is_member(c, line->src))
 		return;
 	snprintf(f->later_member, sizeof(f->later_member), "%.*s", (int)line->src.len, line->src.p);
@@ -290,16 +303,6 @@ static void reply_to_outsider(struct consensus *c, struct wire_text name)
 	buf_puts(reply, "\"type\":\"cluster_exists\",\"member\":false");
 	initial_members_put(c, reply);
 	outbox_end(c->outbox);
-}
-
-/* The peer no longer holds data.  If its cluster has had only wrong members, that cluster's verdict on this node is void too. */
-static void note_emptied_peer(struct founding *f, struct wire_text name)
-{
-	uint32_t before = f->announced.count;
-
-	members_remove(&f->announced, name);
-	if (before && !f->announced.count)
-		f->was_outsider = false;
 }
 
 /* The node has the id of a cluster with a member that its list lacks.  That list may be wrong, so only a re-admission makes it a voter. */

@@ -131,6 +131,11 @@ static bool receive(struct requests *r, const struct origin *origin, struct wire
 
 	if (from.forward || !is_protocol_type(r->env->options->protocol, type))
 		return false;
+	/* Registers need no cluster id, so empty nodes could choose a second value beside the cluster that has the first. */
+	if (consensus_knows_of_data(r->consensus)) {
+		outbox_reply_failure(r->outbox, &from, consensus_founding_obstacle(r->consensus), nullptr, 0);
+		return true;
+	}
 	from.admin = false;     /* registers are data */
 	charge.account = ledger_account(&r->protocol_requests->ledger, client_id_of(from.src));
 	if (wait_refuse_if_full(r, &from, body) || refuse_if_busy(r, &from, charge) ||
