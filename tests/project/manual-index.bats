@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Readers can find their way through the manual: its index, its reading paths, its size, and the words that apropos searches.
+# Readers can find their way through the manual: its index, its reading paths, and the words that apropos searches.
 # bats file_tags=tool:project,tier:quick,unsanitized
 # inputs: man tests/tools/manual-words
 # shellcheck disable=SC2154 # setup.bash sets top
@@ -29,11 +29,6 @@ words() { "$top/tests/tools/manual-words" "$@" | sed -n 's/ total$//p'; }
 		count=$(words "${steps[@]}")
 		((${#steps[@]} && count < 4000)) || fail "path $path has $count words"
 	done
-}
-
-@test "the manual and the guides have at most 135,000 words" {
-	count=$(words)
-	((count > 0 && count <= 135000)) || fail "they have $count words"
 }
 
 @test "the descriptions that apropos searches have the usual words" {

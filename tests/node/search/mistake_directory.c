@@ -97,12 +97,18 @@ static void begin_mistake(struct node *n, uint64_t off_ns, enum directory_mistak
 	m->before = *n;
 }
 
+/* A snapshot from before the cluster's id has only an empty state, which is the same in every cluster. */
+static bool is_founding_snapshot(const char *path)
+{
+	return strstr(path, ".snapshot") && !directory_file_has(path, "\"cluster") && !directory_file_has(path, "\"key\"");
+}
+
 static void copy_file(struct node *n, const char *from)
 {
 	struct mistake *m = mistake_of(n);
 	const char *name = strrchr(from, '/') + 1, *to = path_in(n->name, name);
 	bool exists = !access(to, F_OK);
-	bool has_data = strcmp(name, "manifest") && directory_file_has(from, "{");
+	bool has_data = strcmp(name, "manifest") && directory_file_has(from, "{") && !is_founding_snapshot(from);
 
 	tell("%s is copied %s %s", from, exists ? "over" : "to", to);
 	directory_copy_file(from, to);
