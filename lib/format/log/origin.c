@@ -220,7 +220,7 @@ static int check_segments(const struct survey *survey, struct store_report *repo
 {
 	const struct marks *reference = &survey->reference;
 
-	for (size_t i = 0; i < survey->count && reference->label; i++) {
+	for (size_t i = 0; i < survey->count && reference->has_id_record; i++) {
 		const struct marks *file = &survey->file[i];
 		uint64_t incarnation;
 

@@ -57,6 +57,12 @@ static bool has_data_of(const struct node *n, uint64_t id, uint64_t ignored)
 	return has;
 }
 
+/* A member of a restored cluster may have stopped before it learned the id.  Only the other cluster is ever restored. */
+static bool has_foreign_data(const struct node *n)
+{
+	return has_data_of(n, other_cluster().id, 0) || (other_cluster().inherited_index && directory_has(n, "{\"cluster\":"));
+}
+
 void stranger_note_directory(struct node *n)
 {
 	struct mistake *m = mistake_of(n);
@@ -64,7 +70,7 @@ void stranger_note_directory(struct node *n)
 	if (!mistake_is_pending(n) || m->directory == DIRECTORY_IS_RIGHT || !m->is_foreign || is_stranger(n))
 		return;
 	/* A cluster that inherits entries may rightly have an old snapshot of another cluster. */
-	if (has_data_of(n, history->id, other_cluster().inherited_index) || !has_data_of(n, other_cluster().id, 0))
+	if (has_data_of(n, history->id, other_cluster().inherited_index) || !has_foreign_data(n))
 		return;
 	m->before = *n;
 	stranger_begin(n, false);
