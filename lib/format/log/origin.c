@@ -1,6 +1,7 @@
 /* origin: see origin.h. */
 #include "lib/format/log/origin.h"
 #include "lib/base/err.h"
+#include "lib/base/json/scan.h"
 #include "lib/base/json/wire.h"
 #include "lib/format/log/inside.h"
 
@@ -54,7 +55,10 @@ static void read_segment_record(struct marks *marks, struct wire_walk w)
 static void read_snapshot_header(struct marks *marks, struct wire_text header)
 {
 	struct wire_value field[2];
+	struct json_scan scan;
 
+	if (json_scan(&scan, header.p, header.len, nullptr, 0, nullptr))
+		return;
 	wire_body(WIRE_NAMES("cluster_id", "cluster"), header, field);
 	wire_u64(&field[0], &marks->cluster_id);
 	wire_u64(&field[1], &marks->restore_id);
