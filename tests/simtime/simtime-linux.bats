@@ -33,6 +33,19 @@ intercepted() {
 @test "AIO on a host matches Linux" { same --host aio; }
 @test "pipes match Linux" { same pipes; }
 @test "TCP matches Linux" { same tcp; }
+
+@test "urgent data matches Linux, or is refused with the cause if the kernel's Unix sockets lack it" {
+	if python3 -c 'import socket; a, b = socket.socketpair(); a.send(b"x", socket.MSG_OOB)' 2>/dev/null; then
+		same urgent
+		return
+	fi
+	run -1 simtime -- python3 -c 'if True:
+		import socket
+		server = socket.create_server(("127.0.0.1", 0))
+		socket.create_connection(server.getsockname()).send(b"x", socket.MSG_OOB)' </dev/null
+	assert_output --partial 'simtime has refused MSG_OOB on a kernel without CONFIG_AF_UNIX_OOB'
+}
+
 @test "UDP matches Linux" { same udp; }
 @test "the lists of sockets match Linux" { same lists; }
 @test "the lists of sockets on a host match Linux" { same --host lists; }
@@ -45,7 +58,7 @@ intercepted() {
 @test "each family of tests/simtime/linux has a test here" {
 	for file in "$root"/tests/simtime/linux/calls_*.py; do
 		family=${file##*calls_}
-		grep -q "same ${family%.py};" "$BATS_TEST_FILENAME" || fail "no test runs $file"
+		grep -qw "same ${family%.py}" "$BATS_TEST_FILENAME" || fail "no test runs $file"
 	done
 }
 

@@ -332,6 +332,19 @@ long pair_recv(struct thread *t, int fd, struct buf *to, size_t len, int flags)
 	return got;
 }
 
+bool pair_supports_urgent_data(void)
+{
+	bool supported;
+	int fds[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds))
+		die(EXIT_SYSTEM, "cannot create a socket pair: %s", strerror(errno));
+	supported = send(fds[0], "", 1, MSG_OOB) == 1;
+	close(fds[0]);
+	close(fds[1]);
+	return supported;
+}
+
 bool pair_is_at_mark(struct thread *t, int fd)
 {
 	const struct call query = { SYS_ioctl, { (uint64_t)fd, SIOCATMARK } };

@@ -37,6 +37,8 @@ bool pair_has_unread(const struct sock *);
 size_t pair_unread_bytes(struct thread *, int fd);
 /* Runs recv without waiting, for at most `len` bytes but not always for all.  Appends the data to `to`, unless nullptr. */
 long pair_recv(struct thread *, int fd, struct buf *to, size_t len, int flags);
+/* False if the kernel's Unix sockets lack urgent data.  No socket of the run can then send any. */
+bool pair_supports_urgent_data(void);
 /* True if the next byte is the urgent one. */
 bool pair_is_at_mark(struct thread *, int fd);
 /* The same without a stopped thread.  Returns 0 if the system denies the tracer a copy of the descriptor. */

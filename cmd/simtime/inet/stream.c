@@ -92,6 +92,8 @@ long stream_sendmsg(struct sock *s, struct thread *t, const struct message *m)
 
 	if (m->flags & MSG_FASTOPEN)
 		return refusal_record(t->process->pid, "a send with MSG_FASTOPEN", EOPNOTSUPP);
+	if ((m->flags & MSG_OOB) && !pair_supports_urgent_data())
+		return refusal_record(t->process->pid, "MSG_OOB on a kernel without CONFIG_AF_UNIX_OOB", EOPNOTSUPP);
 	do {
 		const size_t room = writable_bytes(s), left = m->bytes - t->progress;
 		const size_t n = MIN(room, left);
@@ -293,6 +295,8 @@ long stream_recvmsg(struct sock *s, struct thread *t, const struct message *m)
 
 	if (s->state == TCP_LISTEN || (s->connect_state == SOCK_UNCONNECTED && !s->error))
 		return -ENOTCONN;
+	if ((m->flags & MSG_OOB) && !pair_supports_urgent_data())
+		return -EINVAL;
 	/* The pair's only error is ECONNRESET, so the tracer reports the real one once the data is read. */
 	if (s->error && !t->progress && !pair_unread_bytes(t, fd)) {
 		if (s->tcp.fin_received)

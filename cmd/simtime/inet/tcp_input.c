@@ -40,8 +40,6 @@ static size_t write_to_pair(const struct sock *s)
 		return (size_t)written;
 	if (errno == EAGAIN)
 		return 0;
-	if (errno == EOPNOTSUPP)
-		return 1;               /* the kernel's Unix sockets have no urgent data */
 	return tp->rcv_buf.len;         /* the program has closed its end */
 }
 

@@ -12,7 +12,7 @@ from linux import (BAD, CLOSED, LONG, SHORT, catch, interrupt, kernel, pack, roo
                    when_blocked)
 from sockets import await_events, count, events, header, name, option, set_option
 
-FIONREAD, SIOCATMARK = 0x541b, 0x8905
+FIONREAD = 0x541b
 
 
 def new(flags=0):
@@ -227,10 +227,6 @@ def case_small_segments():
     a, b = pair()
     sent = send_singly(a, b, 1000)
     show(reset(a), await_events(b, select.POLLERR), os.read(b, 4000) == sent)
-    a, b = pair()
-    sent = send_singly(a, b, 1000)
-    show(kernel.sendto(a, b"!", 1, MSG_OOB), await_events(b, select.POLLPRI), os.read(b, 4000) == sent)
-    show(kernel.recvfrom(b, data, 1, MSG_OOB), data.raw[:1])
 
 
 def case_discard():
@@ -246,9 +242,7 @@ def case_discard():
     show(kernel.recvfrom(b, 0, 2 + (1 << 20), MSG_TRUNC | MSG_WAITALL), kernel.recvfrom(b, 0, 9, MSG_TRUNC))
     show(kernel.write(a, room(20000), 20000), await_unread(b, 20000))
     show(kernel.recvfrom(b, 0, 30000, MSG_TRUNC | MSG_PEEK), kernel.recvfrom(b, 0, 30000, MSG_TRUNC))
-    show(kernel.sendto(a, b"ab!", 3, MSG_OOB), kernel.write(a, b"cd", 2), await_events(b, select.POLLPRI))
-    show(kernel.recvfrom(b, 0, 9, MSG_TRUNC), kernel.recvfrom(b, 0, 9, MSG_TRUNC | MSG_OOB))
-    show(kernel.recvfrom(b, 0, 9, MSG_TRUNC), kernel.write(a, b"end", 3), kernel.shutdown(a, SHUT_WR))
+    show(kernel.write(a, b"end", 3), kernel.shutdown(a, SHUT_WR))
     show(kernel.recvfrom(b, 0, 9, MSG_TRUNC | MSG_WAITALL), kernel.recvfrom(b, 0, 9, MSG_TRUNC))
     a, b = pair()
     show(kernel.write(a, b"abc", 3), reset(a), await_events(b, select.POLLERR))
@@ -291,12 +285,6 @@ def case_close():
     show(kernel.read(b, data, 9), kernel.read(b, data, 9), kernel.shutdown(b, SHUT_WR))
     a, b = pair()
     show(reset(a), await_events(b, select.POLLERR), *[kernel.sendto(b, b"x", 1, MSG_NOSIGNAL) for _ in range(2)])
-
-
-def case_urgent():
-    (a, b), data = pair(), room()
-    show(kernel.sendto(a, b"ab!", 3, MSG_OOB), await_events(b, select.POLLPRI), count(b, SIOCATMARK))
-    show(kernel.read(b, data, 9), count(b, SIOCATMARK), kernel.recvfrom(b, data, 9, MSG_OOB), data.value)
 
 
 def case_edges():
