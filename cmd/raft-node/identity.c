@@ -61,7 +61,6 @@ bool raft_driver_same_cluster(void *p, bool from_member, bool from_leader)
 	const struct raft_config *config = raft_config_latest(d->core);
 	struct raft_message hello = { .type = RAFT_HELLO, .incarnation = d->incarnation, .after_persist = true };
 
-	(void)from_member, (void)from_leader;
 	/* Only a message that reaches the core stops it from founding another cluster under the adopted id. */
 	if (!raft_votes(d->core) && !is_about_to_vote(d))
 		return m != nullptr;
@@ -69,6 +68,7 @@ bool raft_driver_same_cluster(void *p, bool from_member, bool from_leader)
 		return true;
 	if (m && m->type == RAFT_HELLO_OK && m->asked == d->incarnation)
 		return !m->known;
+	d->has_met_leader |= from_leader;
 	if (node_now(d->node) < d->ask_again_ns)
 		return false;
 	d->ask_again_ns = node_now(d->node) + ASK_EVERY_NS;
@@ -76,6 +76,11 @@ bool raft_driver_same_cluster(void *p, bool from_member, bool from_leader)
 		memcpy(hello.peer, config->member[i].name, sizeof(hello.peer));
 		if (strcmp(hello.peer, node_id(d->node)) != 0)
 			raft_driver_send(d, &hello);
+	}
+	/* The other initial members may all have left. */
+	if (from_leader && !from_member) {
+		memcpy(hello.peer, m->peer, sizeof(hello.peer));
+		raft_driver_send(d, &hello);
 	}
 	return false;
 }
@@ -106,7 +111,9 @@ bool raft_driver_admits(struct raft_driver *d, const struct wire_line *line, str
 	/* Until its first entry this node would follow a late survivor that has no id, and could overwrite its log. */
 	if (sender == IDENTITY_NONE && founds && d->started_without && !from_leader)
 		return false;
-	m->established = !votes && identity_is_id(sender) && (!raft_is_hello(m) || m->asked == d->incarnation);
+	/* A cluster without a leader may need this voter, and another of its members may still vouch for it. */
+	m->established = (!votes || (founds && d->has_met_leader)) && identity_is_id(sender) &&
+			 (!raft_is_hello(m) || m->asked == d->incarnation);
 	d->message = m;
 	admitted = node_knows(d->node, line, blank, from_leader);
 	d->message = nullptr;

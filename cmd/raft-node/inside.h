@@ -26,6 +26,7 @@ struct raft_driver {
 	bool joins;                     /* it was started with --join */
 	bool voted, told_waiting;       /* as of the last step; the wait for initial members was reported */
 	bool started_without;           /* it began to vote without a reply from some initial member */
+	bool has_met_leader;            /* of a cluster whose id this voter could not adopt */
 	uint64_t begun_ns;
 	const struct raft_message *message;     /* being handled, or nullptr */
 	uint64_t ask_again_ns;          /* see raft_driver_same_cluster */

@@ -81,6 +81,63 @@ refuses "the cluster of 'n3' is down"
 END
 }
 
+@test "a cluster with data that has got no request keeps its hub against a node that was restored earlier" {
+	at_hub <<'END'
+attach_three
+kv put counter 0
+kv backup saved
+stop hub n1 n2 n3
+hub
+attach m1 --nodes m1 --restore saved
+counts m1 1
+stop hub m1
+hub
+attach_three
+sleep 1
+stop n1 n2 n3
+attach m1
+refuses "is down, and another cluster (m1) does not replace it"
+stop m1
+rm -r m1
+attach m1 --nodes m1 --restore saved
+counts m1 1
+END
+}
+
+@test "writes that are only in the log after a restart count as data" {
+	at_hub <<'END'
+for n in m1 m2 m3; do attach $n --nodes m1,m2,m3; done
+kv put counter 100
+sleep 1
+stop hub m1 m2 m3
+hub
+attach_three
+kv put counter 0
+stop hub n1 n2 n3
+hub
+attach_three
+for n in m1 m2 m3; do attach $n; done
+sleep 1
+refuses 'belong to 2 clusters'
+END
+}
+
+@test "a hub does not wait for a node that has left its cluster" {
+	at_hub <<'END'
+attach_three
+kv put counter 100
+stop n3
+attach n4 --join
+kv join n4
+kv leave n3
+sleep 2
+stop n1 n2 n4
+rm -r n?
+for n in n1 n2 n4; do attach $n --nodes n1,n2,n4; done
+counts n1 1
+END
+}
+
 @test "a stray node that connects first gives way to the cluster" {
 	at_hub <<'END'
 attach n4 --nodes n4

@@ -116,9 +116,25 @@ at_hub() {
 		rm -r n1 n2
 		sleep 1
 		for n in n1 n2; do start $n --nodes n1,n2; done
+		[ "$NODE" = raft-node ] || ! kv -t 2s --to n1 propose register 2 || fail "a register was chosen"
 		status=0
 		kv -t 8s --to n1 get key || status=$?
 		((status == 4)) || fail "kv get exits with $status"
-		[ "$NODE" = raft-node ] || ! kv -t 2s --to n1 propose register 2 || fail "a register was chosen"
+	EOF
+}
+
+@test "nodes that were restored from different backups serve no stale read" {
+	at_hub <<-'EOF'
+		start m1 --nodes m1
+		for value in first second; do
+			kv put key $value
+			kv backup $value
+		done
+		stop m1
+		start n1 --nodes n1,n2,n3 --restore first
+		for n in n2 n3; do start $n --nodes n1,n2,n3 --restore second; done
+		sleep 2
+		for _ in 1 2 3; do kv -t 1s get --stale key 2>error || grep -q 'belongs to a different cluster' error; done >values
+		[ ! -s values ] || fail "$(<values)"
 	EOF
 }

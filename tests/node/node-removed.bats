@@ -43,3 +43,14 @@ after_removal() {
 	.
 	assert_output precious
 }
+
+@test "a remote group moves on from the address of a removed node" {
+	script <<-'.'
+		netfault --listen unix:first --peer n1=unix:net --peer n2=unix:net -n n3="$NODE --data n3" 2>>log &
+		start --peer n3=unix:first -n n1="$NODE --data n1" -n n2="$NODE --data n2"
+		kv put a new && kv transfer n1 && kv wait caught-up && kv leave n3 && sleep 1
+		netfault --listen unix:router --group shop=unix:first,unix:net 2>>log &
+		kv -s unix:router --to shop get a
+	.
+	assert_output new
+}

@@ -124,15 +124,12 @@ with_outvoted_replica() {
 }
 
 # bats test_tags=long
-@test "an outvoted node serves again as the only voter, or as a new cluster" {
+@test "an outvoted node serves again as a new cluster" {
 	with_outvoted_replica <<-'.'
-		stop; cp -a n2 copy
-		start "${cluster[@]}"
-		kv leave n3 && kv leave n1 && kv get balance
 		stop
-		$NODE --id n2 --data copy --new-cluster-may-lose-writes 2>>log
-		start -n n2="$NODE --data copy"
+		$NODE --id n2 --data n2 --new-cluster-may-lose-writes 2>>log
+		start -n n2="$NODE --data n2"
 		kv get balance
 	.
-	assert_output $'100\n100'
+	assert_output 100
 }

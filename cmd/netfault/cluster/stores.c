@@ -16,9 +16,10 @@ struct store {
 	struct tenant tenant;
 	bool can_reply;                 /* it has connected, or has replied to init */
 	bool is_loading;                /* it has refused the latest query */
+	bool has_unapplied_log;         /* and no other sign of data */
 	bool is_queried;                /* the reply is outstanding */
 	uint64_t awaited_until_ns;      /* no verdict precedes the reply or this time; 0: it is not awaited */
-	uint64_t poll_ns, poll_interval_ns;     /* the next query of a node without an id; 0: none */
+	uint64_t poll_ns, poll_interval_ns;     /* the next repeated query; 0: none */
 	uint64_t grace_until_ns;        /* 0: over */
 	bool is_reported;               /* the log names it as a node of another cluster */
 };
@@ -72,6 +73,12 @@ static uint64_t schedule(struct stores *all, uint64_t delay_ns)
 	return all->run->now_ns + delay_ns;
 }
 
+static void poll_later(struct stores *all, struct store *s)
+{
+	s->poll_interval_ns = earlier(later(2 * s->poll_interval_ns, POLL_NS_MIN), POLL_NS_MAX);
+	s->poll_ns = schedule(all, s->poll_interval_ns);
+}
+
 /* --- Verdicts --- */
 
 static void report_stranger(struct stores *all, struct store *s, const struct tenant *winner)
@@ -120,6 +127,24 @@ static struct tenure_verdict decide(struct stores *all, struct router_group *g)
 	return verdict;
 }
 
+/* The voters of the other nodes show whether a hub's node that is down has left its cluster. */
+static void watch_absent_holders(struct stores *all, const struct router_group *g)
+{
+	bool has_absent = false;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct tenant *t = &all->store[i]->tenant;
+
+		has_absent |= is_in(all->store[i], g) && t->end->role == ROUTER_PEER && t->is_holder && !t->is_current;
+	}
+	for (size_t i = 0; i < all->count && has_absent; i++) {
+		struct store *s = all->store[i];
+
+		if (is_in(s, g) && s->tenant.is_holder && s->tenant.is_current && !s->poll_ns && !s->is_queried)
+			poll_later(all, s);
+	}
+}
+
 static void judge(struct stores *all, struct router_group *g)
 {
 	struct tenure_verdict verdict;
@@ -127,6 +152,7 @@ static void judge(struct stores *all, struct router_group *g)
 	if (all->run->over || must_wait(all, g))
 		return;
 	verdict = decide(all, g);
+	watch_absent_holders(all, g);
 	for (size_t i = 0; i < all->count; i++) {
 		struct store *s = all->store[i];
 
@@ -186,12 +212,6 @@ static void query_and_await(struct stores *all, struct store *s)
 	query(all, s);
 }
 
-static void poll_later(struct stores *all, struct store *s)
-{
-	s->poll_interval_ns = earlier(later(2 * s->poll_interval_ns, POLL_NS_MIN), POLL_NS_MAX);
-	s->poll_ns = schedule(all, s->poll_interval_ns);
-}
-
 /* The node is new, or has a new id.  It gets no request until the facts about the other clusters are fresh. */
 static void query_other_clusters(struct stores *all, const struct store *changed)
 {
@@ -241,17 +261,22 @@ static uint64_t number_of(const struct wire_value *field)
 
 static void read_status(struct store *s, const struct wire_line *status)
 {
-	enum { CLUSTER_ID, RESTORE_ID, VOTERS, KEYS, SESSIONS, LEASES, REGISTERS, WAITING, FIELDS };
+	enum { CLUSTER_ID, RESTORE_ID, RESTORE_OPTION, VOTERS, KEYS, SESSIONS, LEASES, REGISTERS, WAITING, LAST, APPLIED, FIELDS };
 	struct wire_value field[FIELDS];
 	struct tenant *t = &s->tenant;
 
-	wire_line_body(WIRE_NAMES("cluster_id", "cluster", "voters", "keys", "sessions", "leases", "registers", "waiting"), status, field);
+	wire_line_body(WIRE_NAMES("cluster_id", "cluster", "restore", "voters", "keys", "sessions", "leases", "registers", "waiting",
+				  "last_index", "last_applied"), status, field);
 	set_cluster_id(s, number_of(&field[CLUSTER_ID]));
 	set_voters(t, &field[VOTERS]);
 	t->is_restored = number_of(&field[RESTORE_ID]);
+	t->has_restore_option = wire_true(&field[RESTORE_OPTION]);
 	t->has_data = number_of(&field[KEYS]) || number_of(&field[SESSIONS]) || number_of(&field[LEASES]) || number_of(&field[REGISTERS]);
 	/* A waiting request may be a write.  The state of a --machine program is unknown. */
 	t->has_data |= t->cluster_id && (number_of(&field[WAITING]) || !field[KEYS].kind);
+	/* After a restart, the newest writes are only in the log until there is a leader. */
+	s->has_unapplied_log = !t->has_data && t->cluster_id && number_of(&field[LAST]) > number_of(&field[APPLIED]);
+	t->has_data |= s->has_unapplied_log;
 	t->is_current = true;
 }
 
@@ -267,7 +292,7 @@ static void receive_status(struct stores *all, struct store *s, const struct wir
 		s->grace_until_ns = schedule(all, GRACE_NS);
 	if (!was_current || t->cluster_id != former_id)
 		query_other_clusters(all, s);
-	if (!t->cluster_id)
+	if (!t->cluster_id || s->has_unapplied_log)
 		poll_later(all, s);
 }
 

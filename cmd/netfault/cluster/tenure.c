@@ -13,7 +13,7 @@ struct group {
 struct claimant {
 	const struct tenant *first;
 	size_t voters, voters_up;
-	bool has_data, has_served, is_rejected;
+	bool has_data, has_served, is_rejected, has_restore_option;
 };
 
 static bool lists(const struct tenant *t, const struct tenant *other)
@@ -55,6 +55,7 @@ static void add_node(struct claimant *c, const struct tenant *t)
 	c->has_data |= t->has_data;
 	c->has_served |= t->has_served;
 	c->is_rejected |= t->is_rejected;
+	c->has_restore_option |= t->has_restore_option;
 }
 
 /* A cluster that has served through a node that is now down, or has another directory, has still served. */
@@ -164,18 +165,44 @@ static const struct claimant *find_winner(struct group g, const struct claimant 
 	return nullptr;
 }
 
+/* True if the claimant has appeared while this node of the holder is down, and nothing shows that it is meant to replace it. */
+static bool is_newcomer(struct group g, const struct claimant *c, const struct tenant *holder)
+{
+	if (holder->is_current || (!holder->has_served && !holder->has_data))
+		return false;
+	if (c->has_restore_option || (c->first->is_restored && count_taken(g, c, holder)))
+		return false;
+	/* A node without an id that lists the holder's node waits for it by itself. */
+	return c->first->cluster_id || !lists(c->first, holder);
+}
+
 /* Returns a node of the holder for whose return another cluster must wait, or nullptr. */
 static const struct tenant *find_absent_holder(struct group g, const struct claimant *c)
 {
 	for (size_t i = 0; i < g.count; i++) {
 		const struct tenant *t = g.tenant[i];
-		/* A node without an id that lists the holder's node waits for it by itself. */
-		bool is_newcomer = !t->is_current && t->has_served && !c->first->is_restored && (c->first->cluster_id || !lists(c->first, t));
 
-		if ((c->is_rejected || is_newcomer) && t->is_holder && t->cluster_id != c->first->cluster_id && !displaces(g, c, t))
+		if (t->is_holder && t->cluster_id != c->first->cluster_id && (c->is_rejected || is_newcomer(g, c, t)) && !displaces(g, c, t))
 			return t;
 	}
 	return nullptr;
+}
+
+/* True if the node is down, and its cluster has other nodes that are up, none of which has it as a voter. */
+static bool has_left(struct group g, const struct tenant *t)
+{
+	bool has_witness = false;
+
+	for (size_t i = 0; i < g.count && !t->is_current; i++) {
+		const struct tenant *other = g.tenant[i];
+
+		if (!other->is_current || other->cluster_id != t->cluster_id)
+			continue;
+		if (lists(other, t))
+			return false;
+		has_witness |= lists(other, other);
+	}
+	return has_witness;
 }
 
 /* A cluster without an id may never get one, so it rejects no rival. */
@@ -184,7 +211,7 @@ static void install(struct group g, const struct tenant *winner)
 	for (size_t i = 0; i < g.count; i++) {
 		struct tenant *t = g.tenant[i];
 
-		t->is_holder = t->cluster_id == winner->cluster_id && (t->cluster_id || stands_for_cluster(g, t));
+		t->is_holder = t->cluster_id == winner->cluster_id && (t->cluster_id || stands_for_cluster(g, t)) && !has_left(g, t);
 		if (t->is_holder) {
 			t->is_rejected = false;
 			continue;
@@ -192,6 +219,13 @@ static void install(struct group g, const struct tenant *winner)
 		t->end->was_chosen &= t->is_current && !t->cluster_id;
 		t->is_rejected |= t->is_current && t->cluster_id && winner->cluster_id;
 	}
+}
+
+/* A cluster that has merely connected first is no better than its rivals, so the operator may stop either. */
+static void release_unused_holder(struct group g)
+{
+	for (size_t i = 0; i < g.count; i++)
+		g.tenant[i]->is_holder &= g.tenant[i]->has_served;
 }
 
 /* --- Refusals --- */
@@ -247,6 +281,7 @@ struct tenure_verdict tenure_decide(struct tenant *const *all, size_t count, str
 		install(g, verdict.winner);
 	} else if (clusters) {
 		explain_ambiguity(refusal, g, claimants, clusters);
+		release_unused_holder(g);
 	}
 	free(claimants);
 	return verdict;

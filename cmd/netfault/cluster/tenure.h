@@ -12,7 +12,7 @@
 
 #include "cmd/netfault/router/ends.h"
 
-/* What is known of a node that runs raft-node or paxos-node.  It outlasts the node's process and its connection. */
+/* The last known state of a raft-node or paxos-node.  It is kept while the node is down. */
 struct tenant {
 	struct router_end *end;
 
@@ -20,6 +20,7 @@ struct tenant {
 	bool is_current;                /* the node is up, and has sent that status since it started or connected */
 	uint64_t cluster_id;            /* 0: none yet */
 	bool is_restored;               /* its cluster was created from a backup or from a single survivor */
+	bool has_restore_option;        /* its process was started with --restore */
 	bool has_data;
 	struct buf voters;              /* a JSON array */
 	size_t voter_count;

@@ -92,6 +92,14 @@ void any_examine_reply(struct router_end *client, struct router_end *by, const c
 		*at = one_of(by->in, nullptr, RANK_JOINED);
 }
 
+void any_examine_group_reply(struct router_end *group, const char *line, size_t len, const char *dest_end)
+{
+	struct wire_line parsed;
+
+	if (declines(line, len, dest_end) && !wire_parse(&parsed, line, len) && wire_reason_of(&parsed) == REASON_NOT_MEMBER)
+		group->ops->fail_over(group);
+}
+
 static bool may_name_member(struct wire_text type)
 {
 	return wire_text_is(type, "status") || wire_text_is(type, "scrub") || wire_text_is(type, "backup");

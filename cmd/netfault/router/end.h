@@ -44,6 +44,8 @@ struct end_ops {
 	const char *(*refuse)(struct router_end *, enum fault_kind);
 	/* Stops reading from the sender until the receiver has caught up.  nullptr if the sender never waits. */
 	void (*throttle)(struct router_end *sender, struct router_end *receiver);
+	/* Remote groups: continues with the next address, if there are several. */
+	void (*fail_over)(struct router_end *);
 };
 
 /* The part of a client that belongs to alias.c. */

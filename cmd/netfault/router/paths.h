@@ -95,6 +95,8 @@ static inline void path_note_reply(struct router_end *client, struct router_end 
 {
 	if (by && (client->preferred == by || (by->in && by->in->serves == by)))
 		any_examine_reply(client, by, line, len, dest_end);
+	else if (by && by->is_group && by->ops->fail_over)
+		any_examine_group_reply(by, line, len, dest_end);
 }
 
 /* Refuses a request that no node of the group has received, even if another netfault forwarded it. */

@@ -3,7 +3,7 @@
  *
  * Only a leader compares itself with every member, so it maintains the list.  It judges the entries (checksum.h) and the
  * states (comparison.h) separately.  A member stays listed until it agrees with a majority.  Two majorities intersect, so
- * some voter is not listed.  If those voters leave, the others are released, because the cluster could never serve again.
+ * some voter is not listed.  If a new cluster is created from a listed node, the list is cleared, or it could never serve.
  *
  * An outvoted node sends no snapshot, and lets the others start an election first.  requests/handover.h and
  * requests/local_state.h have the consequences for clients.

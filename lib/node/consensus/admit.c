@@ -32,6 +32,15 @@ bool consensus_is_same_cluster(const struct consensus *c, const struct wire_line
 	return node_sender(line) == c->view.cluster_id && restore_id_of(line) == c->view.restore_id;
 }
 
+bool consensus_is_other_cluster(const struct consensus *c, const struct wire_line *line)
+{
+	uint64_t id = node_sender(line), restore_id = restore_id_of(line);
+
+	if (restore_id != c->view.restore_id)
+		return restore_id || identity_is_id(id);
+	return identity_is_id(id) && identity_is_id(c->view.cluster_id) && id != c->view.cluster_id;
+}
+
 /* --- Refusing --- */
 
 #define RESTART_EMPTY(whom) "start " whom " with an empty directory and either --restore or --join"
@@ -106,8 +115,7 @@ static bool is_ours(struct consensus *c, const struct wire_line *line, uint64_t 
 	}
 	snprintf(name, sizeof(name), "%.*s", (int)line->src.len, line->src.p);
 	from_member = consensus_membership(c, name) != NOT_A_MEMBER;
-	/* The initial members, which could vouch for this node, may all have left.  They have not while one of them is founding. */
-	if (from_leader && is_empty(c) && (blank || (!from_member && !founding_has_fellow(c))))
+	if (from_leader && blank && is_empty(c))
 		return true;
 	return c->protocol->same_cluster(c->driver, from_member, from_leader);
 }
@@ -115,13 +123,16 @@ static bool is_ours(struct consensus *c, const struct wire_line *line, uint64_t 
 /* The sender has an id, and this node has no id or no entries. */
 static bool adopt(struct consensus *c, const struct wire_line *line, uint64_t id, bool blank, bool from_leader)
 {
+	/* An empty node may just wait for a leader. */
+	bool is_conflict = !is_empty(c) || (from_leader && id == c->identity.live_id && !founding_holds_sole_member(c));
+
 	if (is_ours(c, line, id, blank, from_leader)) {
 		identity_set(c, id);
 		return true;
 	}
 	if (!c->identity.suspect_ns)
 		c->identity.suspect_ns = c->env->now_ns + SUSPECT_NS;
-	else if (c->env->now_ns >= c->identity.suspect_ns && !is_empty(c))      /* an empty node may just wait for a leader */
+	else if (c->env->now_ns >= c->identity.suspect_ns && is_conflict)
 		refuse_cluster_id(c, line);
 	return false;
 }

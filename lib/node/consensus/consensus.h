@@ -223,6 +223,8 @@ void consensus_put_greeting(const struct consensus *, struct buf *message);
 bool consensus_owns_snapshot(const struct consensus *, struct wire_text header);
 /* True if the message has exactly this node's cluster id and restore id. */
 bool consensus_is_same_cluster(const struct consensus *, const struct wire_line *);
+/* False if the sender is empty, or may be about to learn this node's id. */
+bool consensus_is_other_cluster(const struct consensus *, const struct wire_line *);
 /* True if the message may be handled.  A `blank` node has no entry and no vote, and adopts the cluster of a leader. */
 bool consensus_admits(struct consensus *, const struct wire_line *, bool blank, bool from_leader);
 /* Makes the directory that of a new cluster, which inherits the entries up to `inherited` from a former one. */
@@ -270,6 +272,8 @@ void consensus_watch_founding(struct consensus *);
 struct wire_failure consensus_founding_obstacle(struct consensus *);
 /* True if this node is empty, and another one is known to hold data. */
 bool consensus_knows_of_data(const struct consensus *);
+/* False while this node is empty, and another one holds data or may still turn out to. */
+bool consensus_may_create_data(const struct consensus *);
 /* True if this node and a peer have no cluster id, and different initial members (initial_members.h). */
 bool consensus_has_other_initial_members(const struct consensus *);
 /* False if netfault runs all nodes that can reach this one, and all of them are initial members. */

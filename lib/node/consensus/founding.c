@@ -7,7 +7,7 @@
 
 /* An outsider sends hello once per heartbeat. */
 enum { OUTSIDER_SILENT_TIMEOUTS = 4 };
-enum { LISTENING_TIMEOUTS = 2, FELLOW_SILENT_TIMEOUTS = 4 };
+enum { LISTENING_TIMEOUTS = 2 };
 
 static bool is_member(const struct consensus *c, struct wire_text name)
 {
@@ -97,10 +97,12 @@ static uint64_t listens_until_ns(const struct consensus *c)
 {
 	if (!consensus_is_empty(c) || c->founding.knows_all_nodes || c->env->options->start_with_majority || c->initial.own.count < 2)
 		return 0;
+	if (!c->founding.first_contact_ns)
+		return c->protocol->unheard(c->driver, 0) ? UINT64_MAX : 0;
 	return c->founding.first_contact_ns + LISTENING_TIMEOUTS * c->env->options->election_max_ns;
 }
 
-bool founding_may_propose_id(const struct consensus *c)
+bool consensus_may_create_data(const struct consensus *c)
 {
 	return !consensus_postpones_founding(c) && c->env->now_ns >= listens_until_ns(c);
 }
@@ -141,7 +143,7 @@ static void explain_data(const struct consensus *c, struct buf *text)
 		buf_puts(text, ": if it has lost its directory, restart it with an empty one and --join");
 }
 
-/* Appends nothing if all initial members have replied, and no other node is awaited. */
+/* Appends nothing if the node may found its cluster. */
 static enum wire_reason explain_wait(const struct consensus *c, struct buf *text)
 {
 	uint32_t silent = 0;
@@ -153,6 +155,10 @@ static enum wire_reason explain_wait(const struct consensus *c, struct buf *text
 	if (can_found && awaits_sibling(c)) {
 		buf_printf(text, "starting: a new cluster waits up to %d s for '%s', which may hold data",
 			   WIRE_STARTING_S, c->founding.starting.member[0].name);
+		return REASON_STARTING;
+	}
+	if (!silent && c->env->now_ns < listens_until_ns(c)) {
+		buf_puts(text, "starting: a new cluster first listens for members that hold data");
 		return REASON_STARTING;
 	}
 	if (silent)
@@ -241,7 +247,7 @@ void consensus_receive_init(struct consensus *c, const struct wire_line *line)
 		consensus_receive_siblings(c, line);
 }
 
-/* The peer no longer holds data.  If its cluster has had only wrong members, that cluster's verdict on this node is void too. */
+/* Once no peer is known to hold data, no cluster is left in which this node is an outsider. */
 static void note_emptied_peer(struct founding *f, struct wire_text name)
 {
 	uint32_t before = f->announced.count;
@@ -260,8 +266,6 @@ void founding_note_sender(struct consensus *c, const struct wire_line *line)
 		return;
 	if (!f->first_contact_ns)
 		f->first_contact_ns = c->env->now_ns;
-	if (node_sender(line) == IDENTITY_FOUNDING && is_member(c, line->src))
-		f->fellow_until_ns = c->env->now_ns + FELLOW_SILENT_TIMEOUTS * c->env->options->election_max_ns;
 	/* A founding voter that returns with its own directory sends no greeting. */
 	if (consensus_is_same_cluster(c, line))
 		note_emptied_peer(f, line->src);
@@ -269,11 +273,6 @@ void founding_note_sender(struct consensus *c, const struct wire_line *line)
 		return;
 	snprintf(f->later_member, sizeof(f->later_member), "%.*s", (int)line->src.len, line->src.p);
 	f->later_member_until_ns = c->env->now_ns + FOUNDING_POSTPONED_NS;
-}
-
-bool founding_has_fellow(const struct consensus *c)
-{
-	return c->env->now_ns < c->founding.fellow_until_ns;
 }
 
 void founding_receive_cluster_exists(struct consensus *c, const struct wire_line *line)

@@ -31,7 +31,6 @@ struct founding {
 	uint64_t postponed_until_ns;            /* 0: this node does not run under netfault */
 	bool knows_all_nodes;                   /* there can be no later member */
 	uint64_t first_contact_ns;              /* with any peer */
-	uint64_t fellow_until_ns;               /* until then another initial member counts as founding a cluster with this node */
 	char later_member[WIRE_NAME_BYTES_MAX + 1];
 	uint64_t later_member_until_ns;         /* until then it counts as holding data */
 	bool was_outsider;                      /* a member has replied that this node is not one */
@@ -43,11 +42,8 @@ struct founding {
 	uint64_t hello_ns[MEMBERS_MAX];
 };
 
-bool founding_may_propose_id(const struct consensus *);
 /* Call it for each message of the protocol. */
 void founding_note_sender(struct consensus *, const struct wire_line *);
-/* True if another initial member has recently sent a message without a cluster id. */
-bool founding_has_fellow(const struct consensus *);
 void founding_receive_cluster_exists(struct consensus *, const struct wire_line *);
 /* Examines a hello or a hello_ok.  Returns false if it must not reach the protocol. */
 bool founding_admits_greeting(struct consensus *, const struct wire_line *);

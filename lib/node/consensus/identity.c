@@ -183,7 +183,7 @@ static void propose_id(struct consensus *c)
 
 static bool may_propose_id(struct consensus *c)
 {
-	return view_is_founding(&c->view) ? founding_may_propose_id(c) : consensus_may_log_mark(c);
+	return view_is_founding(&c->view) ? consensus_may_create_data(c) : consensus_may_log_mark(c);
 }
 
 void consensus_propose_cluster_id(struct consensus *c, uint64_t submitted)

@@ -20,7 +20,7 @@ struct local_state {
 	struct members unheard;
 	uint64_t newest_commit;         /* of the replies */
 	bool is_removed;                /* the reply with that index does not list this node */
-	struct members strangers;       /* the members whose last reply has another cluster's id */
+	struct members strangers;       /* the members whose last reply came from another cluster */
 };
 
 static bool is_listed(struct requests *r)
@@ -108,7 +108,7 @@ void local_state_receive_status(struct requests *r, const struct wire_line *line
 		return;
 	members_remove(&l->unheard, line->src);
 	members_remove(&l->strangers, line->src);
-	if (identity_is_id(node_sender(line)) && identity_is_id(r->view->cluster_id) && node_sender(line) != r->view->cluster_id)
+	if (consensus_is_other_cluster(r->consensus, line))
 		members_add(&l->strangers, line->src);
 	commit = wire_line_number(WIRE_NAMES("commit_index"), line);
 	if (!consensus_is_same_cluster(r->consensus, line) || commit < l->newest_commit ||

@@ -8,7 +8,7 @@
  * A node that was removed while it was down or cut off still lists itself, and has no leader.  So the first such request at a
  * node without a leader starts a poll of the other members' statuses, and waits for it, for at most an election timeout.  The
  * poll is repeated each second until there is a leader.  If no member replies, the node cannot know, and serves its state.
- * If a member replies with another cluster's id, either directory may be a copy, so the node refuses until it has a leader.
+ * If a member belongs to another cluster, either directory may be the wrong one, so the node refuses until it has a leader.
  */
 #ifndef NODE_REQUESTS_LOCAL_STATE_H
 #define NODE_REQUESTS_LOCAL_STATE_H

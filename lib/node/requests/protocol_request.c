@@ -132,7 +132,7 @@ static bool receive(struct requests *r, const struct origin *origin, struct wire
 	if (from.forward || !is_protocol_type(r->env->options->protocol, type))
 		return false;
 	/* Registers need no cluster id, so empty nodes could choose a second value beside the cluster that has the first. */
-	if (consensus_knows_of_data(r->consensus)) {
+	if (!consensus_may_create_data(r->consensus) && consensus_founding_obstacle(r->consensus).text) {
 		outbox_reply_failure(r->outbox, &from, consensus_founding_obstacle(r->consensus), nullptr, 0);
 		return true;
 	}

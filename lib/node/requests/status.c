@@ -128,6 +128,8 @@ json_t *requests_status(struct requests *r)
 		add(status, "cluster_id", r->view->cluster_id);
 	if (r->view->restore_id)
 		add(status, "cluster", r->view->restore_id);
+	if (r->view->restore_id && r->env->options->restore)
+		json_object_set_new(status, "restore", json_true());
 	add_protocol(r, status);
 	add(status, "priority", r->env->options->priority);
 	add(status, "waiting", requests_count(r));

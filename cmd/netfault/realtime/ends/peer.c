@@ -122,6 +122,17 @@ static void on_lost(struct port *port, int why)
 	wait_for_next(p);
 }
 
+static void fail_over(struct router_end *e)
+{
+	struct peer *p = peer_of((struct port *)e);
+
+	if (!strchr(p->given, ',') || p->port.broken)
+		return;
+	warn("%s: the node at '%s' is not a member: using the next address", e->label, p->address.text);
+	p->port.broken = ECONNABORTED;
+	port_touch(&p->port);
+}
+
 /* --- Removal --- */
 
 static void free_forgotten(struct peer *p)
@@ -177,7 +188,8 @@ static void on_turn_ended(struct port *port)
 }
 
 static const struct port_kind peer_kind = {
-	.end = { .put = port_put }, .input_ended = on_lost, .turn_ended = on_turn_ended, .throttles_senders = true,
+	.end = { .put = port_put, .fail_over = fail_over },
+	.input_ended = on_lost, .turn_ended = on_turn_ended, .throttles_senders = true,
 };
 
 /* --- An attempt --- */

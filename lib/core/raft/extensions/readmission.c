@@ -1,5 +1,6 @@
 /* readmission: see readmission.h. */
 #include "lib/core/raft/extensions/readmission.h"
+#include "lib/core/raft/rules/term.h"
 #include "lib/core/raft/state/cluster.h"
 #include "lib/core/raft/state/output.h"
 
@@ -121,6 +122,16 @@ static void try_to_decide(struct raft_readmission *readmission)
 		decide_with_wait(readmission, all_have_replied || all_voters_have_vouched(s), vouching > voters / 2);
 	else if (vouching > voters / 2 || all_voters_have_vouched(s))
 		decide(s, !readmission->is_established);
+}
+
+/* The directories that vouched for this server were empty, and their members have their data again. */
+static void give_up_vote(struct raft_server *s)
+{
+	s->self.may_vote = false;
+	s->self.needs_readmission = true;
+	s->out->votes = true;
+	raft_cluster_configure(s);
+	raft_become_follower(s);
 }
 
 void raft_readmission_start(struct raft_readmission *readmission)
@@ -272,5 +283,7 @@ void raft_readmission_receive_hello_reply(struct raft_readmission *readmission, 
 		raft_identity_add_known(&s->self, latest_config(s), reply->peer, reply->incarnation, s->out);
 	if (reply->known && is_undecided(s))
 		decide(s, false);
+	else if (reply->known && reply->established && s->self.may_vote && s->log.last == 0)
+		give_up_vote(s);
 	try_to_decide(readmission);
 }

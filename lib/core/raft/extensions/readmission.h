@@ -13,6 +13,7 @@
  * - A server needs readmission if a peer or the configuration has another incarnation for its name.  The leader makes it a
  *   learner, by an entry that records the new incarnation and that a majority of the others commits.  The leader promotes
  *   it once it has caught up (membership.h).
+ * - A voter with an empty log gives up its vote if a running cluster knows another incarnation.  It needs readmission too.
  * - No server vouches for a learner.  The learner may have been started with a longer list of initial members, which is its
  *   configuration until its log reaches the first change.  Such learners could otherwise form a majority of that list.
  *
