@@ -60,6 +60,15 @@ omits_this_node() {
 	[ -n "$1" ] && ! printf '%s\n' "$1" | grep -Eo '"(voters|learners)":\[[^]]*' | grep -qF "\"$name\""
 }
 
+# Exits if the state of this node, which has no leader, may not be an earlier state of the cluster.
+check_stale_source() {
+	case $node_status in
+	*'"last_index":0,'*) die 4 "no backup, because node '$name' is empty and has no leader" ;;
+	esac
+	[ "$(printf '%s\n' "$statuses" | grep -o '"cluster_id":[0-9]*' | sort -u | wc -l)" -le 1 ] ||
+		die 4 "no backup, because node '$name' has no leader, and the members belong to different clusters (see 'kv health')"
+}
+
 # Exits unless this node can provide the current state of the cluster.  No check writes, so all pass with a full disk.
 check_backup_source() {
 	for socket in control clients; do
@@ -75,8 +84,10 @@ check_backup_source() {
 	if omits_this_node "$node_status" || omits_this_node "$(printf '%s\n' "$statuses" | grep -F '"role":"leader"')"; then
 		die 4 "no backup, because node '$name' has been removed from its cluster"
 	fi
-	error=$(kv_at clients --to "$name" --timeout 10s wait leader 2>&1) ||
+	if ! error=$(kv_at clients --to "$name" --timeout 10s wait leader 2>&1); then
+		check_stale_source
 		save_stale "this host reaches no majority (${error#kv: })"
+	fi
 	case $statuses in
 	*'"differs":'*) save_stale "the replicas differ (see 'kv health')" ;;
 	esac

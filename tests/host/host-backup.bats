@@ -177,3 +177,17 @@ backup_with_status() {
 	assert_output --partial 'no backup, because the replicas differ'
 	assert_years 2030 stale
 }
+
+@test "a node without a leader saves no stale backup if it is empty, or if the members belong to different clusters" {
+	configure
+	start_host n1
+	bin=$(dirname "$(command -v faultline-host)")
+	fake kv 'case $* in *"wait leader") exit 4 ;; *status) $real "$@" | sed "$EDIT" ;; *) exec $real "$@" ;; esac'
+	cp "$bin/faultline-host" fakes
+	ln -s "$bin/../share" share
+	EDIT='s/"last_index":[0-9]*/"last_index":0/' run -4 backup
+	assert_output --partial 'is empty and has no leader'
+	EDIT='p; s/"cluster_id":[0-9]*/"cluster_id":7/' run -4 backup
+	assert_output --partial 'belong to different clusters'
+	assert_years
+}

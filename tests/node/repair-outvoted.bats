@@ -123,13 +123,26 @@ with_outvoted_replica() {
 	assert_regex "$(<log)" "'n3/mismatches' is damaged.*'n3' is no longer outvoted"
 }
 
+@test "an outvoted node that leaves and joins again stays outvoted" {
+	with_outvoted_replica <<-'.'
+		kv leave n2; sleep 3; stop
+		start "${cluster[@]}"
+		kv join n2; sleep 3
+		kv transfer n2 2>&1 | grep -o outvoted
+		for _ in 1 2 3; do kv get --stale balance; done | uniq
+	.
+	assert_output $'outvoted\n250'
+}
+
 # bats test_tags=long
-@test "an outvoted node serves again as a new cluster" {
+@test "an outvoted node starts a new cluster only without its record of the mismatch" {
 	with_outvoted_replica <<-'.'
 		stop
+		$NODE --id n2 --data n2 --new-cluster-may-lose-writes 2>&1 | grep -o "delete 'n2/mismatches'"
+		rm n2/mismatches
 		$NODE --id n2 --data n2 --new-cluster-may-lose-writes 2>>log
 		start -n n2="$NODE --data n2"
 		kv get balance
 	.
-	assert_output 100
+	assert_output $'delete \'n2/mismatches\'\n100'
 }

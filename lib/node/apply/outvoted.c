@@ -49,7 +49,6 @@ static void replace_list(struct apply *a, const struct outvoted_list *list, uint
 		warn("node '%s' is no longer outvoted", a->env->id);
 }
 
-/* The lowest serial number yields to any list that a leader has made. */
 void outvoted_suspect_self(struct apply *a)
 {
 	enum difference_kind kind = apply_keys(a) ? DIFFERENCE_OF_STATE : DIFFERENCE_OF_ENTRIES;
@@ -175,6 +174,21 @@ void outvoted_put_field(const struct apply *a, bool has_checksum, struct buf *b)
 	buf_putc(b, ']');
 }
 
+/* A leader also drops a member that has left.  Such a node lists itself again when it returns.  Returns true if it has done so. */
+static bool keep_self_listed(const struct apply *a, struct outvoted_list *list)
+{
+	size_t before = list->count;
+
+	for (enum difference_kind kind = 0; kind < DIFFERENCE_KINDS && list->count < OUTVOTED_ITEMS_MAX; kind++) {
+		uint64_t item = outvoted_item(a->env->id, kind);
+		bool has_agreed = !a->view->leads && offset_of(a, a->view->leader, kind) == 0;
+
+		if (outvoted_list_has_item(&a->outvoted.list, item) && !outvoted_list_has_item(list, item) && !has_agreed)
+			list->item[list->count++] = item;
+	}
+	return list->count > before;
+}
+
 void apply_read_outvoted(struct apply *a, struct wire_text peer, const struct wire_value *field)
 {
 	struct outvoted_list list;
@@ -183,8 +197,11 @@ void apply_read_outvoted(struct apply *a, struct wire_text peer, const struct wi
 	if (!outvoted_list_parse(field, &list, &serial))
 		return;
 	/* Two leaders may have given the same number to different lists. */
-	if (serial > a->outvoted.serial || (serial == a->outvoted.serial && wire_text_is(peer, a->view->leader)))
-		replace_list(a, &list, serial);
+	if (serial < a->outvoted.serial || (serial == a->outvoted.serial && !wire_text_is(peer, a->view->leader)))
+		return;
+	if (keep_self_listed(a, &list))
+		serial++;
+	replace_list(a, &list, serial);
 }
 
 void outvoted_load(struct apply *a, const struct mismatch_record *record)

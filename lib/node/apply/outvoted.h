@@ -3,7 +3,9 @@
  *
  * Only a leader compares itself with every member, so it maintains the list.  It judges the entries (checksum.h) and the
  * states (comparison.h) separately.  A member stays listed until it agrees with a majority.  Two majorities intersect, so
- * some voter is not listed.  If a new cluster is created from a listed node, the list is cleared, or it could never serve.
+ * some voter is not listed.  If all voters are listed nevertheless, they are released, or the cluster could never serve.
+ *
+ * A listed node accepts a list without itself only after it has agreed with the leader.  Otherwise it adds itself again.
  *
  * An outvoted node sends no snapshot, and lets the others start an election first.  requests/handover.h and
  * requests/local_state.h have the consequences for clients.

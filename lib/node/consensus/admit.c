@@ -189,6 +189,13 @@ static bool admits_cluster_id(struct consensus *c, const struct wire_line *line,
 
 /* --- Messages --- */
 
+/* A blank node may have its restore id from a late message.  That must not keep it out of a new, empty cluster. */
+static bool ends_late_restore_id(const struct consensus *c, const struct wire_line *line)
+{
+	return is_greeting(line) && node_sender(line) == IDENTITY_FOUNDING && !restore_id_of(line) && !*c->view.leader &&
+	       consensus_is_empty(c);
+}
+
 bool consensus_admits(struct consensus *c, const struct wire_line *line, bool blank, bool from_leader)
 {
 	uint64_t ours = c->view.restore_id, theirs = restore_id_of(line);
@@ -202,7 +209,7 @@ bool consensus_admits(struct consensus *c, const struct wire_line *line, bool bl
 	if (theirs != ours && !blank)
 		refuse(c, line, ours ? "does not belong to this new cluster" : "belongs to a new cluster",
 		       ours ? RESTART_EMPTY("that node") : RESTART_EMPTY("this node"));
-	else if (theirs != ours && from_leader)
+	else if (theirs != ours && (from_leader || ends_late_restore_id(c, line)))
 		restore_id_set(c, theirs);
 	return theirs == c->view.restore_id && admits_cluster_id(c, line, blank, from_leader);
 }

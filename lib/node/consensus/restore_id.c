@@ -11,7 +11,7 @@
  * do its messages.  The id is in each segment, and is logged before anything that is acknowledged under it.
  *
  * A blank node has neither an entry nor a vote: it is a joiner, or it lost its directory.  It adopts the restore id of
- * whichever leader sends it the log, so a late message from a former cluster does it no harm.
+ * whichever leader sends it the log, and drops it for a new, empty cluster.  So a late message from a former cluster does no harm.
  *
  * Two restores of one backup have the same restore id.  The cluster id (identity.c) tells those apart.
  */

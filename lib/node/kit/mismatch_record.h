@@ -11,9 +11,10 @@
 #define MISMATCH_FILE_NAME "mismatches"
 
 enum difference_kind { DIFFERENCE_OF_ENTRIES, DIFFERENCE_OF_STATE, DIFFERENCE_KINDS };
+enum { OUTVOTED_ITEMS_MAX = DIFFERENCE_KINDS * MEMBERS_MAX };
 
 struct outvoted_list {
-	uint64_t item[DIFFERENCE_KINDS * MEMBERS_MAX];
+	uint64_t item[OUTVOTED_ITEMS_MAX];
 	size_t count;
 };
 

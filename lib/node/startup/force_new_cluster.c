@@ -15,6 +15,7 @@
 #include "lib/base/path.h"
 #include "lib/base/write.h"
 #include "lib/format/log/aside.h"
+#include "lib/node/kit/mismatch_record.h"
 #include "lib/node/startup/directory.h"
 #include "lib/node/startup/load.h"
 #include "lib/node/startup/startup.h"
@@ -174,6 +175,9 @@ void startup_force_new_cluster(struct node *n)
 	load_begin(n, &null_machine, &snapshot_offset);
 	while (!load_some(n, true))
 		;
+	if (apply_is_outvoted(n->apply))
+		die(EXIT_USAGE, "cannot create a new cluster from '%s': its state differs from that of a majority; "
+		    "choose another node, or delete '%s/" MISMATCH_FILE_NAME "' to use this state anyway", dir, dir);
 	kept = storage_last_index(n->storage);
 	visible = last_visible_index(n, snapshot_offset);
 	if (visible != kept && !o->machine)

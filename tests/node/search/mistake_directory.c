@@ -278,13 +278,14 @@ static void note_own_directory(struct node *n)
 /*
  * The volume is mounted again. If the cluster has re-admitted the node meanwhile, the directory is an older incarnation, which
  * needs a re-admission of its own. That happens once per run: a majority of such directories would be a rollback.
+ * An older incarnation without the cluster's id cannot be told from a node of another new cluster, so it does not return.
  */
 static void remount(struct node *n)
 {
 	const struct mistake *m = mistake_of(n);
 	bool is_late = has_changed_members_since(m->entries);
 
-	if (is_late && (n->lost || has_returned_late || !operator_may_lose(n)))
+	if (is_late && (n->lost || has_returned_late || m->before.report.id <= 1 || !operator_may_lose(n)))
 		return;
 	tell("%s has its directory again", n->name);
 	move_directory(own_path(n), n->name);
