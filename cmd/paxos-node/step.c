@@ -48,7 +48,8 @@ static void report_progress(struct paxos_driver *d, const struct paxos_message *
 {
 	struct paxos_ballot promised = paxos_promised(d->core);
 	bool leads = paxos_role(d->core) == PAXOS_IS_LEADER;
-	bool has_reached_leader = is_from_current_leader(m, &promised) && out->chosen_upto >= m->upto;
+	/* A new leader may know of fewer chosen slots than this node has applied before a restart. */
+	bool has_reached_leader = node_started_empty(d->node) && is_from_current_leader(m, &promised) && out->chosen_upto >= m->upto;
 	bool has_chosen_inherited = leads && out->chosen_upto >= node_lineage_start(d->node);
 
 	node_progressed(d->node, &(struct progress){

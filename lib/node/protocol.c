@@ -176,6 +176,11 @@ bool node_postpones_founding(const struct node *node)
 	return consensus_postpones_founding(node->consensus);
 }
 
+bool node_started_empty(const struct node *node)
+{
+	return consensus_started_empty(node->consensus);
+}
+
 bool node_knows_of_data(const struct node *node)
 {
 	return consensus_knows_of_data(node->consensus);

@@ -314,6 +314,8 @@ bool node_postpones_founding(const struct node *);
 bool node_may_have_later_members(const struct node *);
 /* True while a peer's other list of initial members keeps this node from voting.  The runtime logs that. */
 bool node_has_other_initial_members(const struct node *);
+/* True if the log had no entries when this process started. */
+bool node_started_empty(const struct node *);
 /* True if this directory is empty, and another node is known to hold data. */
 bool node_knows_of_data(const struct node *);
 /* True if this process has logged that it is not a member.  It then needs a join, and no reply of an initial member. */

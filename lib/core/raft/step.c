@@ -105,7 +105,8 @@ static void receive_append_entries_reply(struct raft *r, struct raft_peer *p, co
 	/* A correct follower acknowledges only entries that this leader has. */
 	if (reply->success && reply->match_index > s->log.last)
 		return;
-	raft_progress_set_incarnation(s, p, reply->incarnation);
+	if (!raft_progress_set_incarnation(s, p, reply->incarnation))
+		return;
 	was_informed_of_removal = raft_membership_is_informed(p);
 	raft_read_receive_reply(&r->reads, p, reply);
 	if (reply->success) {

@@ -15,7 +15,7 @@ constexpr size_t LINE_BYTES_MAX = 64 << 10;
 /* Lower values mean that the cluster has not agreed on an id. */
 constexpr uint64_t LEAST_ID = 2;
 
-/* What a file states.  A number is 0 if the file lacks it. */
+/* The ids that are stored in one file.  A number is 0 if the file lacks it. */
 struct marks {
 	char name[FOLDER_NAME_BYTES_MAX];
 	uint64_t label;

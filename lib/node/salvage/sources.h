@@ -62,6 +62,13 @@ void sources_warn_foreign(const struct source *, uint64_t snapshot);
 /* Notes that this source belongs to the cluster. */
 void sources_confirm(struct sources *, const struct source *);
 
+bool source_has_name(const struct sources *, const struct source *, const char *name);
+
+/* Reads an entry of the consecutive entry records at `run`.  The text is valid until the next read from this source. */
+struct wire_text source_entry(const struct sources *, struct source *, struct store_pos run, uint64_t index);
+
+/* --- voters.c --- */
+
 /* Returns the directory with which this member votes, or nullptr. */
 const struct source *sources_find_voter(const struct sources *, const struct member *);
 bool sources_lack_voter(const struct sources *, const struct members *);
@@ -71,8 +78,5 @@ bool source_may_be_old_copy(const struct sources *, const struct source *, const
 uint64_t sources_voters(const struct sources *, const struct members *, const bool *passes);
 /* The same for the sources that lack committed entries. */
 uint64_t sources_lagging_voters(const struct sources *, const struct members *);
-
-/* Reads an entry of the consecutive entry records at `run`.  The text is valid until the next read from this source. */
-struct wire_text source_entry(const struct sources *, struct source *, struct store_pos run, uint64_t index);
 
 #endif

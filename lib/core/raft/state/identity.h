@@ -44,6 +44,7 @@ struct raft_identity {
 struct raft_peer_identity {
 	uint64_t configured_incarnation;
 	uint64_t reported_incarnation;  /* the leader's progress for the peer describes this directory */
+	uint64_t alive_until_ns;        /* that directory has just replied, so replies from another one count as late */
 
 	/* extensions/readmission.h */
 	uint64_t unadmitted_incarnation;        /* has requested readmission; 0: none has */

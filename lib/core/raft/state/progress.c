@@ -25,6 +25,7 @@ void raft_progress_reset(const struct raft_server *s, struct raft_peer *p)
 	raft_progress_enter(s, p, RAFT_PROBE, s->log.last + 1);
 	p->match_index = 0;
 	p->identity.reported_incarnation = p->identity.configured_incarnation;
+	p->identity.alive_until_ns = 0;
 	p->replication.commit_sent = 0;
 	p->replication.rejections = 0;
 	p->outgoing.snapshot.index = 0;
@@ -45,10 +46,21 @@ void raft_progress_start_term(struct raft_server *s)
 	}
 }
 
-void raft_progress_set_incarnation(const struct raft_server *s, struct raft_peer *p, uint64_t incarnation)
+/* An initial member reports its incarnation until it is confirmed, and then 0. */
+static bool may_be_same_directory(const struct raft_peer_identity *peer, uint64_t incarnation)
 {
-	if (incarnation == p->identity.reported_incarnation)
-		return;
-	raft_progress_reset(s, p);
-	p->identity.reported_incarnation = incarnation;
+	return peer->reported_incarnation == 0 || (incarnation == 0 && peer->configured_incarnation == 0);
+}
+
+bool raft_progress_set_incarnation(const struct raft_server *s, struct raft_peer *p, uint64_t incarnation)
+{
+	if (incarnation != p->identity.reported_incarnation) {
+		/* Each late reply of a former directory would make the leader send its whole log again. */
+		if (s->now_ns < p->identity.alive_until_ns && !may_be_same_directory(&p->identity, incarnation))
+			return false;
+		raft_progress_reset(s, p);
+		p->identity.reported_incarnation = incarnation;
+	}
+	p->identity.alive_until_ns = s->now_ns + s->options.heartbeat_ns;
+	return true;
 }

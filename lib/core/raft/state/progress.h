@@ -16,8 +16,8 @@
 void raft_progress_reset(const struct raft_server *, struct raft_peer *);
 /* Does that for all peers, at the start of a term. */
 void raft_progress_start_term(struct raft_server *);
-/* Resets the progress if the peer replies from another directory than before. */
-void raft_progress_set_incarnation(const struct raft_server *, struct raft_peer *, uint64_t incarnation);
+/* Resets the progress if the peer replies from another directory than before.  Returns false if the reply must be ignored. */
+bool raft_progress_set_incarnation(const struct raft_server *, struct raft_peer *, uint64_t incarnation);
 
 /* Changes the state, and forgets the messages in flight. */
 void raft_progress_enter(const struct raft_server *, struct raft_peer *, enum raft_progress_state, raft_index next_index);
