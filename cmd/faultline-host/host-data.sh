@@ -48,10 +48,12 @@ describe_loss() {
 # Prints the directory that has the node's store, if it differs from the setting `data` only in something like a comment.
 find_misspelled_data() {
 	stem=$(printf '%s\n' "$data" | LC_ALL=C sed 's/[^!-~].*//; s/[#;].*//')
+	whole_stem=$(printf '%s\n' "$data" | sed 's/[[:blank:]]*[#;][^/]*$//')
+	[ "$whole_stem" != "$data" ] || whole_stem=$stem
 	set -- "$stem"[[:blank:]]*'#'*
 	case $data in
-	*[[:blank:]]'#'*) set -- "$stem" "$@" ;;
-	*) [ -e "$data" ] || set -- "$stem" "$@" ;;
+	*[[:blank:]]'#'*) set -- "$stem" "$whole_stem" "$@" ;;
+	*) [ -e "$data" ] || set -- "$stem" "$whole_stem" "$@" ;;
 	esac
 	for other; do
 		! has_store "$other/$name" || { printf '%s\n' "$other"; return; }

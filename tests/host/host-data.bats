@@ -115,6 +115,14 @@ assert_refused() {
 	assert_refused 'on its own line'
 }
 
+@test "a comment without a blank after a path with a blank does not move the store" {
+	configure 'my data'
+	start_with_key
+	stop_host n1
+	configure 'my data# fast disk'
+	assert_refused "'$PWD/my data/n1'"
+}
+
 @test "a directory whose name has the comment stays in use, and is not abandoned if the comment changes" {
 	mkdir 'data # fast'
 	configure 'data # fast'

@@ -123,6 +123,15 @@ at_hub() {
 	EOF
 }
 
+@test "a register request waits for the start of a new cluster" {
+	NODE=paxos-node at_hub <<-'EOF'
+		for n in n1 n2 n3; do start $n --nodes n1,n2,n3; done
+		sleep 0.3
+		echo '{"src":"c1","dest":"n1","body":{"type":"propose","msg_id":1,"instance":"a","value":1}}' |
+			socat -t 2 - UNIX-CONNECT:net,shut-none | grep propose_ok
+	EOF
+}
+
 @test "nodes that were restored from different backups serve no stale read" {
 	at_hub <<-'EOF'
 		start m1 --nodes m1

@@ -39,7 +39,7 @@ with_outvoted_replica() {
 	assert_output $'all remaining voters would be outvoted\n"value":250\nnode \'n2\' is outvoted'
 }
 
-@test "the backup of a remote group comes from the leader if the group's first address has the outvoted node" {
+@test "a remote group whose first address has the outvoted node is backed up from the leader, and is unhealthy" {
 	with_outvoted_replica <<-'.'
 		stop
 		netfault --listen unix:first --peer n1=unix:net --peer n3=unix:net -n n2="$NODE --data n2" 2>>log &
@@ -47,8 +47,9 @@ with_outvoted_replica() {
 		kv wait caught-up
 		netfault --listen unix:router --group shop=unix:first,unix:net 2>>log &
 		kv -s unix:router -t 5s --to shop backup - | grep -o '"balance".*' | grep -o '"value":[0-9]*'
+		kv -s unix:router --to shop health --json | jq -c '[.healthy, .outvoted]'
 	.
-	assert_output '"value":250'
+	assert_output $'"value":250\n[false,["n2"]]'
 }
 
 @test "stale reads and backups for any node come from the majority, or fail with the cause" {

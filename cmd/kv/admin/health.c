@@ -19,7 +19,7 @@
 
 enum { ATTEMPTS_MAX = 128 };            /* the intervals grow, so these last for more than a day */
 enum { SILENT_MS = 500 };               /* half of the time that a member has to acknowledge the probe */
-enum msg_id { STATUS = 1, MEMBER_STATUS, WRITE, READ };
+enum msg_id { STATUS = 1, MEMBER_STATUS, WRITE, READ, GROUP_MEMBER_STATUS };
 
 static const uint64_t RETRY_NS = 500 * MS_NS, POLL_MAX_NS = 100 * MS_NS;
 
@@ -125,6 +125,21 @@ static void post(struct health *h, enum msg_id id, const char *type, const char 
 	buf_release(&r.members);
 }
 
+/* Errors to the requests from before a group was detected must not count. */
+static enum msg_id member_status_id(const struct health *h)
+{
+	return h->command->group ? GROUP_MEMBER_STATUS : MEMBER_STATUS;
+}
+
+/* The router knows the nodes of a remote group only by the group's name. */
+static void detect_group(struct health *h)
+{
+	struct command *c = h->command;
+
+	if (!h->named && c->to && strcmp(c->to, "*") != 0 && !census_find(&h->all, c->to))
+		c->group = c->to;
+}
+
 /* Polls the statuses.  Sends the probes once per attempt, as soon as a status shows which state machine runs. */
 static void ask(struct health *h)
 {
@@ -132,7 +147,7 @@ static void ask(struct health *h)
 	if (!h->view || h->current->link.out < 0)
 		return;
 	for (size_t i = 0; census_member(h->view, i) && !h->hidden; i++)
-		post(h, MEMBER_STATUS, "status", census_member(h->view, i));
+		post(h, member_status_id(h), "status", census_member(h->view, i));
 	if (!h->probed && !h->written)
 		post(h, WRITE, h->machine ? "apply" : "cas", nullptr);
 	if (!h->probed && !h->read && !h->machine)
@@ -155,9 +170,10 @@ static void take(struct health *h, const struct wire_line *reply)
 		h->settled = h->written;
 		h->machine = json_object_get(n->status, "machine_commands");
 	}
-	if (client_is_reply(reply, MEMBER_STATUS)) {
+	if (client_is_reply(reply, MEMBER_STATUS) || client_is_reply(reply, GROUP_MEMBER_STATUS)) {
 		h->named |= n != nullptr;
-		h->hidden = !h->named;
+		detect_group(h);
+		h->hidden = !h->named && client_is_reply(reply, member_status_id(h));
 	} else if (is_write && client_is_error(reply, h->machine ? WIRE_CRASH : WIRE_NO_KEY)) {
 		h->written = true;
 	} else if (is_read && (client_is(reply, "read_ok") || client_is_error(reply, WIRE_NO_KEY))) {

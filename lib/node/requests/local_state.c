@@ -9,9 +9,10 @@
 #define ERROR_OTHER_CLUSTER "this node has no leader, and another member belongs to a different cluster: run `kv health`"
 
 constexpr uint64_t POLL_EVERY_NS = 1'000'000'000;
+constexpr uint64_t FOUNDING_REVIEW_NS = 10'000'000;
 
 struct local_state {
-	struct queue queue;             /* the requests that wait for the first poll */
+	struct queue queue;             /* the requests that wait for the first poll, or for the founding */
 	bool knows_listing, is_listed;  /* in the newest configuration, as of this turn */
 
 	/* While there is no leader */
@@ -96,6 +97,22 @@ bool local_state_await_poll(struct requests *r, const struct origin *from, struc
 	return true;
 }
 
+static bool awaits_founding(const struct requests *r)
+{
+	return !consensus_may_create_data(r->consensus) && !consensus_knows_of_data(r->consensus);
+}
+
+bool local_state_await_founding(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	if (consensus_may_create_data(r->consensus))
+		return false;
+	if (!awaits_founding(r))
+		outbox_reply_failure(r->outbox, from, consensus_founding_obstacle(r->consensus), nullptr, 0);
+	else if (!wait_refuse_if_full(r, from, body))
+		queue_push(&r->local_state->queue, 0, from, body);
+	return true;
+}
+
 /* A member that lags behind this node may not have received the entry that adds this node. */
 void local_state_receive_status(struct requests *r, const struct wire_line *line)
 {
@@ -162,7 +179,7 @@ static void turn(struct requests *r)
 		l->is_removed = false;
 		l->strangers.count = 0;
 	}
-	if (l->queue.count && !is_holding(r))
+	if (l->queue.count && !is_holding(r) && !awaits_founding(r))
 		dispatch_held(r);
 	if (l->poll_ns && r->env->now_ns >= l->poll_ns)
 		poll_members(r);
@@ -173,7 +190,7 @@ static uint64_t deadline(const struct requests *r)
 	const struct local_state *l = r->local_state;
 
 	if (l->queue.count)
-		return l->hold_until_ns;
+		return awaits_founding(r) ? r->env->now_ns + FOUNDING_REVIEW_NS : l->hold_until_ns;
 	return l->poll_ns ? l->poll_ns : UINT64_MAX;
 }
 

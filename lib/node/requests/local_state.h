@@ -1,5 +1,5 @@
 /*
- * local_state: decides whether a stale read or a backup may come from this node's state.
+ * local_state: decides whether a stale read, a backup or a Paxos register may use this node's state.
  *
  * A client that names the node always gets that state.  A request for any node never gets the state of a node that is outvoted
  * (apply/outvoted.h), that is not a member, or that is empty and has no leader.  The error is 11, after which a router chooses
@@ -19,6 +19,8 @@
 struct wire_failure local_state_refusal(struct requests *);
 /* Returns true if it has taken the request, which is dispatched again after the poll. */
 bool local_state_await_poll(struct requests *, const struct origin *, struct wire_text body);
+/* For a request that stores data outside the log.  Returns true if it has refused it, or holds it until no other node can have data. */
+bool local_state_await_founding(struct requests *, const struct origin *, struct wire_text body);
 /* Examines a peer's reply to a status request. */
 void local_state_receive_status(struct requests *, const struct wire_line *);
 

@@ -9,6 +9,7 @@
  */
 #include "lib/node/requests/wait_class.h"
 #include "lib/base/err.h"
+#include "lib/node/requests/local_state.h"
 #include "lib/node/requests/progress.h"
 #include "lib/node/requests/write.h"
 
@@ -131,12 +132,10 @@ static bool receive(struct requests *r, const struct origin *origin, struct wire
 
 	if (from.forward || !is_protocol_type(r->env->options->protocol, type))
 		return false;
-	/* Registers need no cluster id, so empty nodes could choose a second value beside the cluster that has the first. */
-	if (!consensus_may_create_data(r->consensus) && consensus_founding_obstacle(r->consensus).text) {
-		outbox_reply_failure(r->outbox, &from, consensus_founding_obstacle(r->consensus), nullptr, 0);
-		return true;
-	}
 	from.admin = false;     /* registers are data */
+	/* Registers need no cluster id, so empty nodes could choose a second value beside the cluster that has the first. */
+	if (local_state_await_founding(r, &from, body))
+		return true;
 	charge.account = ledger_account(&r->protocol_requests->ledger, client_id_of(from.src));
 	if (wait_refuse_if_full(r, &from, body) || refuse_if_busy(r, &from, charge) ||
 	    !admit(r, &from, consensus_own_request_cost(r->consensus, type, body)))

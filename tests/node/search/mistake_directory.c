@@ -344,7 +344,7 @@ void mistake_undo_directory(struct node *n, uint64_t off_ns)
 	struct mistake *m = mistake_of(n);
 
 	mistake_judge_files(n);
-	if (m->directory != DIRECTORY_IS_RIGHT && has_left_since(n, m->entries))
+	if (m->directory != DIRECTORY_IS_RIGHT && !n->retiring && has_left_since(n, m->entries))
 		operator_wipe(n, off_ns);
 	switch (m->directory) {
 	case DIRECTORY_IS_RIGHT:

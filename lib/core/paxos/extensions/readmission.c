@@ -58,7 +58,10 @@ static bool is_proved_original(const struct paxos_server *s)
 		if (member && p->hello_reply.needs_readmission)
 			lost |= paxos_member_bit(config, member);
 	}
-	return lost == 0 || paxos_intersects_all_quorums(s, config, lost | paxos_member_bit(config, self));
+	if (lost == 0)
+		return true;
+	/* A joiner would record the lost peers' new directories, and ignore their originals if those return.  Its promotion names it. */
+	return s->options.initial.count > 0 && paxos_intersects_all_quorums(s, config, lost | paxos_member_bit(config, self));
 }
 
 static void decide(struct paxos_server *s)
