@@ -147,3 +147,16 @@ at_hub() {
 		[ ! -s values ] || fail "$(<values)"
 	EOF
 }
+
+@test "an initial member that returns empty with --join is re-admitted, although no entry names the members" {
+	at_hub <<-'EOF'
+		for n in n1 n2 n3; do start $n --nodes n1,n2,n3; done
+		kv put key 1
+		kv transfer n1
+		stop n3
+		rm -r n3
+		start n3 --join
+		sleep 2
+		kv transfer n3
+	EOF
+}

@@ -108,17 +108,30 @@ bool initial_members_admit(struct consensus *c, const struct wire_line *line)
 	return false;
 }
 
-/* The protocol requests its re-admission only from the nodes of its own list, which may omit the leader. */
+/* True if this node has not received any configuration, or if it still has its own list although the leader is not in it. */
+static bool lacks_members(const struct consensus *c)
+{
+	const struct initial_members *initial = &c->initial;
+	struct standing standing;
+
+	if (initial->own.count && (!initial->has_met_cluster || members_find(&initial->own, c->view.leader)))
+		return false;
+	consensus_standing(c, &standing);
+	return is_same_list(&initial->own, &standing.members);
+}
+
+/*
+ * The protocol requests a re-admission only from the nodes of its configuration.  An initial member that has returned with --join
+ * has none, and the log may contain none.  A new member gets its configuration without a request, so the first one is delayed.
+ */
 void initial_members_turn(struct consensus *c)
 {
 	struct initial_members *initial = &c->initial;
-	struct standing standing;
+	bool is_first = !initial->request_ns;
 
-	if (!initial->has_met_cluster || c->env->now_ns < initial->request_ns || !*c->view.leader ||
-	    members_find(&initial->own, c->view.leader))
+	if (c->env->now_ns < initial->request_ns || !*c->view.leader || c->env->options->is_volatile)
 		return;
 	initial->request_ns = c->env->now_ns + c->env->options->election_max_ns;
-	consensus_standing(c, &standing);
-	if (is_same_list(&initial->own, &standing.members))
+	if (!is_first && !view_is_founding(&c->view) && lacks_members(c))
 		c->protocol->request_readmission(c->driver, c->view.leader);
 }
