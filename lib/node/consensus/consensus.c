@@ -177,15 +177,6 @@ void consensus_standing(const struct consensus *c, struct standing *standing)
 	standing->own = standing->more = nullptr;
 }
 
-void consensus_request_readmission(struct consensus *c)
-{
-	struct standing standing;
-
-	consensus_standing(c, &standing);
-	if (*c->view.leader && !standing.members.count && !view_is_founding(&c->view))
-		c->protocol->request_readmission(c->driver, c->view.leader);
-}
-
 bool consensus_is_quorum(const struct consensus *c, uint64_t subset, uint64_t voters)
 {
 	assert(!(subset & ~voters));

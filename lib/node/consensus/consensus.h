@@ -183,8 +183,6 @@ enum membership consensus_membership(const struct consensus *, const char *name)
 void consensus_standing(const struct consensus *, struct standing *);
 /* Also sets the two JSON objects of protocol-specific status fields (`own` and `more`), which the caller releases. */
 void consensus_status(const struct consensus *, struct standing *);
-/* The initial configuration is not an entry, so a member that has returned without it must ask its leader for a new one. */
-void consensus_request_readmission(struct consensus *);
 /* Can this subset of the voters elect a leader?  Both sets have one bit per position in the configuration. */
 bool consensus_is_quorum(const struct consensus *, uint64_t subset, uint64_t voters);
 /* At a leader: true if this learner has caught up, but lacks the Paxos role to become a voter. */

@@ -121,13 +121,13 @@ static bool lacks_members(const struct consensus *c)
 }
 
 /*
- * The protocol requests a re-admission only from the nodes of its configuration.  An initial member that has returned with --join
- * has none, and the log may contain none.  A new member gets its configuration without a request, so the first one is delayed.
+ * The protocol requests a re-admission only from the nodes of its configuration.  An initial member that rejoins, or has returned with
+ * --join, has none, and the log may contain none.  A new member gets one without a request, so the first request is delayed.
  */
 void initial_members_turn(struct consensus *c)
 {
 	struct initial_members *initial = &c->initial;
-	bool is_first = !initial->request_ns;
+	bool is_first = !initial->request_ns && !c->env->is_rejoining;
 
 	if (c->env->now_ns < initial->request_ns || !*c->view.leader || c->env->options->is_volatile)
 		return;

@@ -204,7 +204,6 @@ void rejoin_turn(struct node *node)
 		if (node->env.now_ns < r->review_ns)
 			return;
 		r->review_ns = node->env.now_ns + REVIEW_NS;
-		consensus_request_readmission(node->consensus);
 		if (is_admitted(node))
 			r->admitted_records = storage_records(node->storage);
 	}
