@@ -66,8 +66,9 @@ socket().sendto(b"x", MSG_FASTOPEN, server.getsockname())' </dev/null
 ctypes.CDLL(None).syscall(425, 1, 0)
 lock = _thread.allocate_lock(); lock.acquire(); lock.acquire()' </dev/null
 	assert_line --partial "refused io_uring_setup in 'python3'"
+	# Perl would otherwise defer a signal that arrives just before the sleep, until the sleep has ended.
 	# shellcheck disable=SC2016     # Perl's variable
-	run -0 interrupt simtime -- perl uring.pl '$SIG{TERM} = sub { exit }; open F, ">hung"; sleep'
+	PERL_SIGNALS=unsafe run -0 interrupt simtime -- perl uring.pl '$SIG{TERM} = sub { exit }; open F, ">hung"; sleep'
 	assert_output "simtime: hint: $HINT"
 }
 

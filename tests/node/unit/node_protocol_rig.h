@@ -205,11 +205,17 @@ static inline void core_standing(void *driver, struct standing *standing)
 	}
 }
 
+static inline const char *core_unheard(void *driver, size_t position)
+{
+	(void)driver, (void)position;
+	return nullptr;
+}
+
 static const struct protocol scripted_protocol = {
 	.name = "raft", .term_name = "term", .record_end = "}", .own_requests = { "register" },
 	.open = core_open, .close = core_close, .event = core_event, .entry_of = core_entry_of,
 	.load_snapshot = core_load_snapshot, .load_record = core_load_record, .load_commit = core_load_commit,
-	.same_cluster = core_same_cluster, .snapshot_header = core_snapshot_header,
+	.same_cluster = core_same_cluster, .unheard = core_unheard, .snapshot_header = core_snapshot_header,
 	.members = core_members, .standing = core_standing,
 };
 
