@@ -54,3 +54,16 @@ after_removal() {
 	.
 	assert_output new
 }
+
+@test "health does not claim that no voter is missing if it cannot reach the members of a remote group" {
+	script <<-'.'
+		netfault --listen unix:first --peer n1=unix:net --peer n2=unix:net -n n3="$NODE --data n3" 2>>log &
+		start --peer n3=unix:first -n n1="$NODE --data n1" -n n2="$NODE --data n2"
+		kv wait caught-up && kv transfer n1 && kv net crash n2 && sleep 1
+		netfault --listen unix:router --group shop=unix:first 2>>log &
+		kv -s unix:router health --json | jq -c '[.healthy, .degraded]'
+		kv -s unix:router health --fail-if-degraded 2>/dev/null || echo $?
+		kv -s unix:router --to shop health | cut -d : -f 1
+	.
+	assert_output $'[true,null]\n2\ndegraded'
+}

@@ -415,6 +415,7 @@ static json_t *report(const struct health *h, struct buf *line)
 	const char *why = *h->why || h->view ? h->why : h->current->why;
 	bool has_defect = report_defect(h, line);
 	bool healthy = h->healthy && !has_defect;
+	bool is_unchecked = h->hidden && !census_leads(h->view);
 	json_t *object = json_pack("{s:b, s:s?}", "healthy", healthy, "leader", leader);
 
 	if (has_defect)
@@ -431,7 +432,9 @@ static json_t *report(const struct health *h, struct buf *line)
 		buf_printf(line, ": %s", why);
 	if (!healthy)
 		json_object_set_new(object, "error", json_stringn(line->at, line->len));
-	if (h->hidden && !census_leads(h->view)) {
+	if (is_unchecked && healthy && c->fails_if_degraded)
+		die(EXIT_USAGE, "cannot check the members through this server: name the group with --to, or use a node's own address");
+	if (is_unchecked) {
 		buf_puts(line, "; members not checked");
 	} else if (h->view) {
 		report_notes(h, line, object);
@@ -439,7 +442,7 @@ static json_t *report(const struct health *h, struct buf *line)
 		report_exits(h, line, object);
 	}
 	health_identity_report(&h->identity, object);
-	if (h->view)
+	if (h->view && !is_unchecked)
 		json_object_set_new(object, "degraded", json_boolean(healthy && misses_voter(h)));
 	return object;
 }

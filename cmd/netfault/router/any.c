@@ -96,9 +96,7 @@ void any_examine_group_reply(struct router_end *group, const char *line, size_t 
 {
 	struct wire_line parsed;
 
-	if (!declines(line, len, dest_end) || wire_parse(&parsed, line, len))
-		return;
-	if (wire_reason_of(&parsed) == REASON_NOT_MEMBER || wire_reason_of(&parsed) == REASON_OUTVOTED)
+	if (declines(line, len, dest_end) && !wire_parse(&parsed, line, len) && wire_reason_of(&parsed) == REASON_NOT_MEMBER)
 		group->ops->fail_over(group);
 }
 

@@ -17,7 +17,7 @@ struct router_end *any_serving(struct router_end *);
 const char *any_refusal(const struct router_group *);
 /* Examines a reply from the node that serves the client.  After error 11, later requests go to another node. */
 void any_examine_reply(struct router_end *client, struct router_end *by, const char *line, size_t len, const char *dest_end);
-/* Examines a reply from a remote group.  If its node is outvoted or not a member, the group uses its next address. */
+/* Examines a reply from a remote group.  If its node is not a member, the group uses its next address. */
 void any_examine_group_reply(struct router_end *group, const char *line, size_t len, const char *dest_end);
 /*
  * Returns a copy of a line for a group, with the dest "*".  Any node accepts that, and so does a netfault that does not

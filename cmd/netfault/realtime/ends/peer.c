@@ -128,7 +128,7 @@ static void fail_over(struct router_end *e)
 
 	if (!strchr(p->given, ',') || p->port.broken)
 		return;
-	warn("%s: the node at '%s' is outvoted or not a member: using the next address", e->label, p->address.text);
+	warn("%s: the node at '%s' is not a member: using the next address", e->label, p->address.text);
 	p->port.broken = ECONNABORTED;
 	port_touch(&p->port);
 }
