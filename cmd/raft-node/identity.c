@@ -78,7 +78,7 @@ bool raft_driver_same_cluster(void *p, bool from_member, bool from_leader)
 			raft_driver_send(d, &hello);
 	}
 	/* The other initial members may all have left. */
-	if (from_leader && !from_member) {
+	if (m && from_leader && !from_member) {
 		memcpy(hello.peer, m->peer, sizeof(hello.peer));
 		raft_driver_send(d, &hello);
 	}
