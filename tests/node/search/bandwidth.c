@@ -9,8 +9,12 @@ static struct queue {
 	uint64_t throttled_kbit;
 } queues[NODES][NODES];
 
+static nodeset shared_uplinks;
+
 static struct queue *queue_of(const struct node *from, const struct node *to)
 {
+	if (from->bit & shared_uplinks)
+		to = from;
 	return &queues[from - world.node][to - world.node];
 }
 
@@ -76,6 +80,11 @@ void bandwidth_throttle(nodeset from, nodeset to, uint64_t ns, uint64_t kbit)
 			queue_of(a, b)->throttled_ns = world.now_ns + ns;
 			queue_of(a, b)->throttled_kbit = kbit;
 		}
+}
+
+void bandwidth_share_uplinks(nodeset nodes)
+{
+	shared_uplinks = nodes;
 }
 
 void bandwidth_reset(void)

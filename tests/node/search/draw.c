@@ -123,7 +123,7 @@ bool draw_force(const char *word)
 	for (const struct theme *t = themes; t < themes + THEMES; t++)
 		if (!strcmp(word + 1, t->name))
 			return (*word == '+' ? themes_on : themes_off)[t - themes] = true;
-	return false;
+	return draw_unequal_force(word);
 }
 
 unsigned draw_emphasis(const bool *feature)
@@ -256,7 +256,7 @@ static void draw_features(uint64_t seed)
 	with.leases |= with.churn && !with.machine;
 }
 
-static void put(const char *name, uint64_t value)
+void draw_put(const char *name, uint64_t value)
 {
 	if (value)
 		buf_printf(plan, "set %s %" PRIu64 "\n", name, value);
@@ -276,40 +276,40 @@ static void draw_cluster(void)
 	uint64_t special = one_of_first(first + spare);
 	uint64_t voteless = with.roles && !with.bulk && draw_chance(50) ? special : 0;
 
-	put("paxos", with.paxos);
-	put("first", first);
-	put("spare", spare);
-	put("absent", with.absent ? one_of_first(first) : 0);
-	put("wait_for_all", !with.absent && !with.mistakes && draw_chance(50));
-	put("grid", with.grid);
+	draw_put("paxos", with.paxos);
+	draw_put("first", first);
+	draw_put("spare", spare);
+	draw_put("absent", with.absent ? one_of_first(first) : 0);
+	draw_put("wait_for_all", !with.absent && !with.mistakes && draw_chance(50));
+	draw_put("grid", with.grid);
 	if (with.grid || with.quorums)
 		voteless &= ~UINT64_C(0) << first;
-	put("voteless", voteless);
-	put("voteless_propose", voteless && draw_chance(50));
+	draw_put("voteless", voteless);
+	draw_put("voteless_propose", voteless && draw_chance(50));
 	if (with.roles && !voteless)
-		put("passive", draw_chance(50) ? special : draw_below(1U << NODES) & ~one_of_first(first));
+		draw_put("passive", draw_chance(50) ? special : draw_below(1U << NODES) & ~one_of_first(first));
 	if (with.quorums) {
 		uint64_t two = 2 + draw_below(first - 2), given = DRAW(1, 2, 3);
 
-		put("quorum1", given & 1 ? first + 1 - two : 0);
-		put("quorum2", given & 2 ? two : 0);
+		draw_put("quorum1", given & 1 ? first + 1 - two : 0);
+		draw_put("quorum2", given & 2 ? two : 0);
 	}
 	if ((with.grid || with.quorums) && draw_chance(50))
-		put("plain", draw_chance(75) ? ((1U << NODES) - 1) >> first << first : one_of_first(first));
+		draw_put("plain", draw_chance(75) ? ((1U << NODES) - 1) >> first << first : one_of_first(first));
 	if (with.far && first >= 3) {
-		put("far", one_of_first(first));
-		put("far_ms", DRAW(40, 100, 250));
+		draw_put("far", one_of_first(first));
+		draw_put("far_ms", DRAW(40, 100, 250));
 	}
 	if (with.tiny_memory) {
-		put("memory_kb", DRAW(64, 96, 128, 256));
-		put("tight", DRAW((1U << NODES) - 1, (1U << NODES) - 1, one_of_first(first), one_of_first(first) | special));
+		draw_put("memory_kb", DRAW(64, 96, 128, 256));
+		draw_put("tight", DRAW((1U << NODES) - 1, (1U << NODES) - 1, one_of_first(first), one_of_first(first) | special));
 	}
 	if (with.down) {
-		put("down", draw_below(1U << NODES));
-		put("down_leader", draw_chance(50));
-		put("down_hangs", draw_chance(25));
-		put("down_cut", DRAW(0, 0, 0, 1, 2));
-		put("down_full", with.full_disks && draw_chance(70));
+		draw_put("down", draw_below(1U << NODES));
+		draw_put("down_leader", draw_chance(50));
+		draw_put("down_hangs", draw_chance(25));
+		draw_put("down_cut", DRAW(0, 0, 0, 1, 2));
+		draw_put("down_full", with.full_disks && draw_chance(70));
 	}
 }
 
@@ -319,7 +319,7 @@ static void draw_snapshot_size(void)
 	uint64_t kb = DRAW(1, 4, 16);
 
 	if (draw_chance(50))
-		put("snapshot_kb", kb);
+		draw_put("snapshot_kb", kb);
 	else
 		buf_printf(plan, "knob SNAPSHOT_DEFAULT_BYTES %" PRIu64 "\nknob SNAPSHOT_LARGE_STATE_BYTES 1\n"
 			   "knob SNAPSHOT_LARGE_COMMAND_BYTES 1\n", kb << 10);
@@ -332,7 +332,7 @@ static void draw_priorities(void)
 
 	for (int i = 0; i < NODES; i++)
 		digits = 10 * digits + DRAW(0, 0, 1, 2, 3);
-	put("priorities", digits);
+	draw_put("priorities", digits);
 	buf_printf(plan, "knob PROBATION_MS %" PRIu64 "\nknob PROBATION_TIMEOUTS 0\n", DRAW(5, 30, 100));
 }
 
@@ -340,24 +340,24 @@ static void draw_options(void)
 {
 	if (with.priorities)
 		draw_priorities();
-	put("by_init", with.by_init);
-	put("in_memory", with.in_memory);
-	put("metrics", with.metrics);
-	put("lease_reads", with.lease_reads);
-	put("machine", with.machine ? DRAW(1, 1, 1, 2) : 0);
-	put("segment_kb", with.damage && draw_chance(50) ? 4 : DRAW(4, 4, 16, with.small_volumes ? 8 : 64));
+	draw_put("by_init", with.by_init);
+	draw_put("in_memory", with.in_memory);
+	draw_put("metrics", with.metrics);
+	draw_put("lease_reads", with.lease_reads);
+	draw_put("machine", with.machine ? DRAW(1, 1, 1, 2) : 0);
+	draw_put("segment_kb", with.damage && draw_chance(50) ? 4 : DRAW(4, 4, 16, with.small_volumes ? 8 : 64));
 	if (with.timers) {
-		put("election_ms", DRAW(100, 150, 400));
-		put("heartbeat_ms", DRAW(15, 30, 60));
+		draw_put("election_ms", DRAW(100, 150, 400));
+		draw_put("heartbeat_ms", DRAW(15, 30, 60));
 	}
 	if (with.snapshots && with.bulk)
-		put("snapshot_entries", DRAW(30, 100));
+		draw_put("snapshot_entries", DRAW(30, 100));
 	else if (with.snapshots && draw_chance(80))
-		put("snapshot_entries", DRAW(1, 3, 10, 10, 30, 100));
+		draw_put("snapshot_entries", DRAW(1, 3, 10, 10, 30, 100));
 	else if (with.snapshots)
 		draw_snapshot_size();
-	put("small", with.small);
-	put("few_answers", with.few_answers);
+	draw_put("small", with.small);
+	draw_put("few_answers", with.few_answers);
 }
 
 static void draw_surroundings(void)
@@ -369,30 +369,30 @@ static void draw_surroundings(void)
 	/* The check of progress needs a healthy quorum for longer than its limit. */
 	if (with.progress && !with.long_run)
 		length_ms = with.minority ? DRAW(7000, 12000) : 6000;
-	put("progress", with.progress);
-	put("length_ms", with.early && !needs_time ? length_ms / 5 : length_ms);
-	put("delay_us", DRAW(50, 1000, 3000, 5000, 12000));
-	put("disk_us", with.slow_disk ? DRAW(30000, 100000, 300000, 1000000, 1000000) : DRAW(0, 1000, 5000, 15000));
-	put("fast_disks", with.slow_disk && draw_chance(50) ? draw_below(1U << NODES) : 0);
-	put("program_us", with.machine ? DRAW(0, 500, 5000) : 0);
-	put("batch_us", with.batches ? DRAW(500, 2000, 5000) : 0);
-	put("turns", with.batches ? DRAW(1, 3, 0) : 0);
-	put("loss", with.loss ? DRAW(5, 30, 120) : 0);
-	put("late", with.late ? DRAW(5, 30, 120) : 0);
-	put("twice", with.twice ? DRAW(5, 30, 120) : 0);
-	put("echoes", with.echoes ? DRAW(5, 20, 60) : 0);
-	put("fast", with.clocks ? draw_below(1U << NODES) : 0);
-	put("power", with.power);
-	put("volume_kb", with.small_volumes ? with.overwrites || with.large_register ? (with.large_register ? 640 : 448) : DRAW(192, 256, 384) : 0);
-	put("fills_last", with.full_disks && draw_chance(50));
-	put("damages_last", with.live_damage && draw_chance(50));
-	put("outgrown", with.outgrown ? DRAW(1, 2) : 0);
-	put("outgrows_memory", with.outgrown && (with.tiny_memory || draw_chance(30)));
-	put("any_loss", with.any_loss);
-	put("last_copies", with.last_copies);
-	put("idle", with.idle);
-	put("expiry", with.expiry);
-	put("churn", with.churn ? DRAW(1, 2) : 0);
+	draw_put("progress", with.progress);
+	draw_put("length_ms", with.early && !needs_time ? length_ms / 5 : length_ms);
+	draw_put("delay_us", DRAW(50, 1000, 3000, 5000, 12000));
+	draw_put("disk_us", with.slow_disk ? DRAW(30000, 100000, 300000, 1000000, 1000000) : DRAW(0, 1000, 5000, 15000));
+	draw_put("fast_disks", with.slow_disk && draw_chance(50) ? draw_below(1U << NODES) : 0);
+	draw_put("program_us", with.machine ? DRAW(0, 500, 5000) : 0);
+	draw_put("batch_us", with.batches ? DRAW(500, 2000, 5000) : 0);
+	draw_put("turns", with.batches ? DRAW(1, 3, 0) : 0);
+	draw_put("loss", with.loss ? DRAW(5, 30, 120) : 0);
+	draw_put("late", with.late ? DRAW(5, 30, 120) : 0);
+	draw_put("twice", with.twice ? DRAW(5, 30, 120) : 0);
+	draw_put("echoes", with.echoes ? DRAW(5, 20, 60) : 0);
+	draw_put("fast", with.clocks ? draw_below(1U << NODES) : 0);
+	draw_put("power", with.power);
+	draw_put("volume_kb", with.small_volumes ? with.overwrites || with.large_register ? (with.large_register ? 640 : 448) : DRAW(192, 256, 384) : 0);
+	draw_put("fills_last", with.full_disks && draw_chance(50));
+	draw_put("damages_last", with.live_damage && draw_chance(50));
+	draw_put("outgrown", with.outgrown ? DRAW(1, 2) : 0);
+	draw_put("outgrows_memory", with.outgrown && (with.tiny_memory || draw_chance(30)));
+	draw_put("any_loss", with.any_loss);
+	draw_put("last_copies", with.last_copies);
+	draw_put("idle", with.idle);
+	draw_put("expiry", with.expiry);
+	draw_put("churn", with.churn ? DRAW(1, 2) : 0);
 }
 
 /* An outage lasts for a few writes or more, and its backlog stays within a few megabytes. */
@@ -401,14 +401,14 @@ static void draw_bulk(void)
 	uint64_t rate_kbit = DRAW(2000, 2000, 4000, 10000), bytes = DRAW(64, 3000, 20000, 20000, 100000, 250000);
 	uint64_t outage_ms = DRAW(8, 16, 32) * 1000000 / rate_kbit;
 
-	put("rate_kbit", rate_kbit);
-	put("queue_bytes", with.short_queues ? DRAW(64, 256) << 10 : 0);
-	put("bulk_bytes", bytes);
-	put("bulk_percent", DRAW(10, 25, 45));
-	put("bulk_forwarded", draw_chance(30));
-	put("bulk_outage_ms", draw_chance(70) ? outage_ms : 0);
-	put("bulk_snapshots", draw_chance(50));
-	put("bulk_failover", DRAW(0, 1, 2, 2));
+	draw_put("rate_kbit", rate_kbit);
+	draw_put("queue_bytes", with.short_queues ? DRAW(64, 256) << 10 : 0);
+	draw_put("bulk_bytes", bytes);
+	draw_put("bulk_percent", DRAW(10, 25, 45));
+	draw_put("bulk_forwarded", draw_chance(30));
+	draw_put("bulk_outage_ms", draw_chance(70) ? outage_ms : 0);
+	draw_put("bulk_snapshots", draw_chance(50));
+	draw_put("bulk_failover", DRAW(0, 1, 2, 2));
 }
 
 /* A fragment's header does not shrink with its data, so a slow link gets longer fragments. */
@@ -435,8 +435,8 @@ static void draw_links(void)
 		draw_bulk();
 		return;
 	}
-	put("rate_kbit", rate_kbit);
-	put("queue_bytes", with.short_queues ? DRAW(4, 16, 64) << 10 : 0);
+	draw_put("rate_kbit", rate_kbit);
+	draw_put("queue_bytes", with.short_queues ? DRAW(4, 16, 64) << 10 : 0);
 	if (with.fragments)
 		draw_fragments(rate_kbit);
 }
@@ -444,11 +444,11 @@ static void draw_links(void)
 /* The other cluster's log is shorter or longer than the one that the run reaches. */
 static void draw_other_cluster(void)
 {
-	put("other_writes", DRAW(3, 20, 60, 200) + draw_below(20));
-	put("other_first", draw_chance(20) ? DRAW(1, 3, 5) : 0);
-	put("other_protocol", draw_chance(5));
-	put("other_restored", draw_chance(20) ? DRAW(1, 1, 20) : 0);
-	put("other_snapshot", draw_chance(40));
+	draw_put("other_writes", DRAW(3, 20, 60, 200) + draw_below(20));
+	draw_put("other_first", draw_chance(20) ? DRAW(1, 3, 5) : 0);
+	draw_put("other_protocol", draw_chance(5));
+	draw_put("other_restored", draw_chance(20) ? DRAW(1, 1, 20) : 0);
+	draw_put("other_snapshot", draw_chance(40));
 }
 
 void draw_settings(uint64_t seed, struct buf *text)
@@ -456,12 +456,16 @@ void draw_settings(uint64_t seed, struct buf *text)
 	dice = hash_bytes((const char *)&seed, sizeof(seed));
 	plan = text;
 	draw_features(seed);
-	put("seed", seed);
+	draw_put("seed", seed);
+	if (draw_is_unequal(false)) {
+		draw_unequal(plan);
+		return;
+	}
 	draw_cluster();
 	draw_options();
 	draw_surroundings();
 	draw_links();
-	put("mistakes", with.mistakes);
+	draw_put("mistakes", with.mistakes);
 	if (with.mistakes && with.foreign_files)
 		draw_other_cluster();
 	if (with.packing)

@@ -340,13 +340,16 @@ static bool the_leader_changes(void)
 	return !next || set.disk_us > 15000 || has_changed(&transfer, "to", next);
 }
 
-/* A node that is distant, or whose disk is slower than the leader's, may rightly stay a follower. */
+/*
+ * A node that is distant, or whose disk is slower than the leader's, may rightly stay a follower.
+ * With unequal nodes, a hold or a backoff has its real length, which is minutes.
+ */
 static bool the_preferred_node_leads(void)
 {
 	nodeset able = healthy() & whole_nodes() & latest()->voters & ~(set.passive | set.voteless);
 
 	waiting = "the preferred node does not lead";
-	if (!set.priorities || set.far || set.disk_us > 15000)
+	if (!set.priorities || set.far || set.disk_us > 15000 || set.unequal_ms)
 		return true;
 	EACH_NODE(n, able)
 		if (!leader() || priority_of(n) > priority_of(leader()))
@@ -611,6 +614,8 @@ bool ending(void)
 		await_slow_replies();
 		return false;
 	}
+	if (set.unequal_ms && !(reach(a_healthy_node_leads) && unequal_stage()))
+		return false;
 	loads = !set.idle;
 	keep_busy(nullptr);
 	reached = (set.idle || reach(a_healthy_node_leads)) && reach(are_repaired) && reach(are_taken_in) &&

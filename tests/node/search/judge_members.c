@@ -26,6 +26,9 @@ void judge_transfer(const struct call *c)
 
 void members_hand_over(const struct node *leader, const char *to)
 {
+	/* judge_unequal.c checks the handovers of weak nodes. */
+	if (unequal_was_weak(leader, 0))
+		return;
 	/* A transfer to a higher priority needs no request. */
 	EACH_NODE(n, nodes_in(json_pack("[s]", to)))
 		if (priority_of(n) > priority_of(leader))

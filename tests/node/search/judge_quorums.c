@@ -29,6 +29,9 @@ static void judge_resignation(const struct node *n, const struct report *report)
 	/* In Paxos a deposed leader keeps its epoch too. A node whose disk is far behind drops messages. */
 	if (set.paxos || (set.disk_us >= 100000 && plan_knob("NODE_BACKLOG_BYTES", NEVER) < 64 << 10))
 		return;
+	/* judge_unequal.c checks the resignations of weak nodes. */
+	if (unequal_was_weak(n, world.now_ns - SECOND))
+		return;
 	/* A node that has begun a later term does not reply before its disk has that term. */
 	EACH_NODE(other, running_nodes())
 		if (other->report.epoch > report->epoch)

@@ -15,13 +15,15 @@ enum {
 
 bool memory_is_tight(const struct node *n)
 {
-	return n->budget_kb || (set.memory_kb && n->bit & set.tight && !world.ending);
+	return n->budget_kb || n->bit & set.weak_memory || (set.memory_kb && n->bit & set.tight && !world.ending);
 }
 
 uint64_t memory_budget_kb(const struct node *n)
 {
 	if (!memory_is_tight(n))
 		return AMPLE_KB;
+	if (n->bit & set.weak_memory)
+		return set.weak_memory_kb;
 	return n->budget_kb ? n->budget_kb : set.memory_kb;
 }
 
@@ -42,7 +44,7 @@ void memory_limit_to_state(struct node *n)
 
 bool memory_may_lack(void)
 {
-	return set.memory_kb || world.lacked_memory;
+	return set.memory_kb || set.weak_memory || world.lacked_memory;
 }
 
 bool memory_is_refusal(const json_t *reply)
@@ -64,7 +66,7 @@ void memory_judge_refusal(const struct call *c)
 	bool adds_nothing = has_type(c->request, "read") || has_type(c->request, "list") || has_type(c->request, "keep") ||
 			    has_type(c->request, "delete") || has_type(c->request, "release");
 
-	if (!set.memory_kb)
+	if (!set.memory_kb && !set.weak_memory)
 		found("a request is refused although a quorum has memory", "%s gets %s", shown(c->request), shown(c->reply));
 	else if (adds_nothing && all_have_equal_room())
 		found("full memory refuses a request that adds nothing", "%s gets %s", shown(c->request), shown(c->reply));

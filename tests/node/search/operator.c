@@ -100,7 +100,7 @@ bool operator_may_lose(const struct node *n)
 
 uint64_t request_timeout_ns(void)
 {
-	return SECOND + 12000 * set.disk_us + 6 * set.far_ms * MS + (set.machine ? SECOND : 0);
+	return set.request_ms * MS + 12000 * set.disk_us + 6 * set.far_ms * MS + (set.machine ? SECOND : 0);
 }
 
 uint64_t priority_of(const struct node *n)

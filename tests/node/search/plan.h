@@ -36,6 +36,7 @@
 	X(metrics, 0) \
 	X(election_ms, 150) \
 	X(heartbeat_ms, 0) \
+	X(request_ms, 1000)             /* the request timeout, before the allowance for slow disks and distant nodes */ \
 	X(machine, 0)                   /* 1: with snapshots, 2: without */ \
 	X(snapshot_entries, 0) \
 	X(snapshot_kb, 0) \
@@ -87,7 +88,26 @@
 	X(bulk_forwarded, 0)            /* a follower gets the writes */ \
 	X(bulk_outage_ms, 0)            /* another follower is down for this time */ \
 	X(bulk_snapshots, 0)            /* it needs a snapshot afterwards */ \
-	X(bulk_failover, 0)             /* in the end the leader crashes during a write; 2: which one follower misses */
+	X(bulk_failover, 0)             /* in the end the leader crashes during a write; 2: which one follower misses */ \
+	X(unequal_ms, 0)                /* the length of the load in the stage of unequal.h; 0: no such stage */ \
+	X(weak_uplink, 0)               /* the set whose links send only uplink_kbit in that stage */ \
+	X(uplink_kbit, 0) \
+	X(uplink_shared, 0)             /* all links of such a node share that rate */ \
+	X(weak_disk, 0)                 /* the set whose disks take up to weak_disk_ms per operation */ \
+	X(weak_disk_ms, 0) \
+	X(slow_from_ms, 0)              /* these uplinks and disks are slow from this time of the load on */ \
+	X(slow_until_ms, 0)             /* 0: until the load ends */ \
+	X(weak_memory, 0)               /* the set whose budget is weak_memory_kb, for the whole run */ \
+	X(weak_memory_kb, 8192) \
+	X(weak_volume, 0)               /* the set that has weak_volume_kb of free space when the load starts */ \
+	X(weak_volume_kb, 65536) \
+	X(first_leader, 0)              /* a set with the node that leads when the load starts */ \
+	X(load_bytes, 0)                /* of each value */ \
+	X(load_kbit, 0)                 /* of all values, per second; 0: there is only one write */ \
+	X(load_keys, 1) \
+	X(load_clients, 0)              /* at most this many writes wait for a reply; 0: any number */ \
+	X(load_entrance, 0)             /* an enum entrance */ \
+	X(transfer_ms, 0)               /* at this time of the load, a client requests a transfer to a healthy node */
 
 struct settings {
 #define X(name, usual) uint64_t name;
@@ -144,11 +164,20 @@ bool draw_force(const char *word);
 unsigned draw_emphasis(const bool *feature);
 /* Appends the settings and knobs of the seed. */
 void draw_settings(uint64_t seed, struct buf *plan);
+/* Appends a setting to that plan, unless the value is 0. */
+void draw_put(const char *name, uint64_t value);
 uint64_t draw_below(uint64_t limit);
 bool draw_chance(unsigned percent);
 /* From 1 to about `most`; each power of two is as likely as any other. */
 uint64_t draw_scale(uint64_t most);
 #define DRAW(...) (((const uint64_t[]){ __VA_ARGS__ })[draw_below(sizeof((uint64_t[]){ __VA_ARGS__ }) / 8)])
+
+/* draw_force for the theme on_unequal and its features. */
+bool draw_unequal_force(const char *word);
+/* True if the seed has that theme: because of the options, or else because it is the theme's turn. */
+bool draw_is_unequal(bool is_its_turn);
+/* Appends all settings and knobs of such a seed, and reduces `with` to the features that suit the theme. */
+void draw_unequal(struct buf *plan);
 
 /* Each appends an action without its time, or nothing, and returns the time until it wants to draw again. */
 uint64_t draw_fault(struct buf *action);

@@ -181,6 +181,8 @@ uint64_t bandwidth_delay_ns(const struct node *from, const struct node *to);
 uint64_t bandwidth_enqueue(const struct node *from, const struct node *to, uint64_t bytes, uint64_t ready_ns);
 /* The links have another rate for this time. */
 void bandwidth_throttle(nodeset from, nodeset to, uint64_t ns, uint64_t kbit);
+/* From now on, all links from each of these nodes have one queue and one rate. */
+void bandwidth_share_uplinks(nodeset);
 /* Ends all throttling. The lines that are queued arrive as planned, but no longer delay others. */
 void bandwidth_reset(void);
 
@@ -401,6 +403,12 @@ void bulk_note_line(const struct node *to, size_t bytes);
 /* The node has applied an entry of this size, or loaded a snapshot. */
 void bulk_note_entry(const struct node *, size_t bytes);
 void bulk_note_snapshot(const struct node *);
+
+/* --- unequal.c --- */
+/* False: the run cannot continue after a finding. */
+bool unequal_stage(void);
+/* True if the node has had a weakness of that stage at some time since this one. */
+bool unequal_was_weak(const struct node *, uint64_t since_ns);
 
 /* --- ending.c --- */
 /* Returns false if too much is lost for the manual to promise progress. */
