@@ -7,6 +7,18 @@ flip() {
 		$at >= 0 or die "$ARGV[0] lacks $ARGV[1]"; seek $f, $at, 0; print $f chr(ord($ARGV[1]) ^ 1)' "$1" "$2"
 }
 
+# displace fifo|socket|directory|device|link FILE: puts an irregular file in that place.  A directory has the file `mine`.
+displace() {
+	rm -f "$2"
+	case $1 in
+	fifo) mkfifo "$2" ;;
+	socket) perl -MIO::Socket::UNIX -e 'IO::Socket::UNIX->new(Local => $ARGV[0]) or die "$ARGV[0]: $!"' "$2" ;;
+	directory) mkdir "$2" && echo mine >"$2/mine" ;;
+	device) ln -s /dev/zero "$2" ;;
+	link) rm -f linked && mkfifo linked && ln -s "$PWD/linked" "$2" ;;
+	esac
+}
+
 # fill FIRST LAST: stores the keys kFIRST to kLAST, with values of 3,000 bytes.
 fill() {
 	local i

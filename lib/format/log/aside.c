@@ -53,7 +53,7 @@ static int visit_files(struct folder *f, int (*file)(struct visit *, const char 
 static bool read_marker(int directory, const char *path, char name[static FOLDER_NAME_BYTES_MAX])
 {
 	char line[MARKER_BYTES];
-	int fd = openat(directory, path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	int fd = regular_open(directory, path, O_RDONLY);
 	ssize_t got = fd < 0 ? -1 : read(fd, line, sizeof(line) - 1);
 
 	if (fd >= 0)
@@ -64,22 +64,34 @@ static bool read_marker(int directory, const char *path, char name[static FOLDER
 	return sscanf(line + RECORD_HEAD_BYTES, RECORD_BEGIN "%47[a-z0-9.-]", name) == 1 && *name != '.';
 }
 
-static bool has_file(const char *path, const char *name)
+static bool has_regular_file(const char *path, const char *name)
 {
 	char file[PATH_MAX + sizeof(MOVING_MARKER)];
 
 	snprintf(file, sizeof(file), "%s/%s", path, name);
-	return !access(file, F_OK);
+	return !access(file, F_OK) && !is_irregular_file(AT_FDCWD, file);
 }
 
 bool aside_is_moving(const char *path)
 {
-	return has_file(path, MOVING_MARKER);
+	return has_regular_file(path, MOVING_MARKER);
 }
 
 bool aside_is_marked(const char *path)
 {
-	return has_file(path, ASIDE_MARKER) || aside_is_moving(path);
+	return has_regular_file(path, ASIDE_MARKER) || aside_is_moving(path);
+}
+
+int aside_check_markers(const struct folder *f, struct store_report *report)
+{
+	static const char *const names[] = { ASIDE_MARKER, MOVING_MARKER };
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (is_irregular_file(f->fd, names[i])) {
+			folder_say(f, names[i], report, " is not a regular file");
+			return STORE_ECORRUPT;
+		}
+	return 0;
 }
 
 /* Writes a file whose record names a subdirectory. */
@@ -111,6 +123,7 @@ static void close_subdirectory(struct folder *sub)
 {
 	if (sub->fd >= 0)
 		close(sub->fd);
+	buf_release(&sub->renamed);
 	free(sub->path);
 }
 
@@ -146,12 +159,12 @@ static void consider_subdirectory(void *ctx, const char *name)
 	close_subdirectory(&sub);
 }
 
-/* A marker that was created by hand, or on a full disk, is empty. */
+/* A marker that was created by hand, or on a full disk, is empty.  An irregular one may have had a record. */
 static bool has_content(int directory, const char *path)
 {
 	struct stat st;
 
-	return !fstatat(directory, path, &st, 0) && st.st_size > 0;
+	return !fstatat(directory, path, &st, 0) && (st.st_size > 0 || !S_ISREG(st.st_mode));
 }
 
 struct aside_place aside_locate(const char *path)
@@ -269,11 +282,16 @@ static int begin_move(struct folder *f, char name[static FOLDER_NAME_BYTES_MAX],
 	return STORE_ESYSTEM;
 }
 
+/* Moving a directory needs the permission to write to it, but renaming it in place does not. */
 static int move_file(struct visit *v, const char *name)
 {
 	const struct folder *to = v->ctx;
 
-	return renameat(v->folder->fd, name, to->fd, name) ? folder_fail(v->folder, "move", name, v->report) : 0;
+	if (!renameat(v->folder->fd, name, to->fd, name))
+		return 0;
+	if (is_irregular_file(v->folder->fd, name) && !folder_remove(v->folder, name))
+		return 0;
+	return folder_fail(v->folder, "move", name, v->report);
 }
 
 int aside_move(struct folder *f, aside_deleted_fn *deleted, struct store_report *report)

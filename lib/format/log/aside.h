@@ -30,6 +30,9 @@
 bool aside_is_marked(const char *path);
 /* True if a crash has interrupted steps 1 to 3.  Call aside_move before the store is opened. */
 bool aside_is_moving(const char *path);
+/* An irregular file is no marker for those two calls, but may have replaced one.  So it is damage: STORE_ECORRUPT. */
+[[nodiscard]]
+int aside_check_markers(const struct folder *, struct store_report *);
 
 /* The subdirectory with the files of an unfinished rejoin.  It may not exist. */
 struct aside_place {

@@ -71,7 +71,7 @@ int deletion_remove(struct store *s, const char *name)
 
 	if (rc)
 		return rc < 0 ? rc : 0;
-	fd = folder_open(&s->folder, name, O_RDONLY | O_NONBLOCK);
+	fd = folder_open(&s->folder, name, O_RDONLY);
 	do
 		rc = folder_remove(&s->folder, name);
 	while (rc && space_make_room(s, STORE_BLOCK_BYTES));

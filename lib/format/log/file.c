@@ -41,7 +41,7 @@ int file_open(struct store *s, struct file *f, uint32_t segment, bool needed, st
 	if (s->replayed && origin_keep_foreign(s, f->name) < 0)
 		return folder_fail(&s->folder, "rename", f->name, report);
 	f->fd = folder_open(&s->folder, f->name, O_RDWR);
-	if (f->fd < 0 && errno == ENOENT) {
+	if (f->fd < 0 && (errno == ENOENT || errno == REGULAR_EIRREGULAR)) {
 		if (needed)
 			f->fd = file_create(s, f->name, O_RDWR | O_EXCL);
 		else

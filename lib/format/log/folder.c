@@ -13,6 +13,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +24,7 @@
 #include <unistd.h>
 
 /* What users store is nobody else's to read, whatever the umask says.  What is there already keeps its mode. */
-enum { FOLDER_MODE = 0700, FILE_MODE = 0600 };
+enum { FOLDER_MODE = 0700 };
 
 static const char *path_of(const struct folder *f)
 {
@@ -57,30 +58,23 @@ bool folder_blames_file(int error)
 	return error != EMFILE && error != ENFILE && error != ENOMEM && error != EINTR;
 }
 
-/* A single I/O error must not make an intact file count as damaged. */
-static int open_with_retry(int directory, const char *name, int flags)
-{
-	int fd = openat(directory, name, flags | O_CLOEXEC, FILE_MODE);
-
-	return fd < 0 && errno == EIO ? openat(directory, name, flags | O_CLOEXEC, FILE_MODE) : fd;
-}
-
 int folder_fail(const struct folder *f, const char *what, const char *name, struct store_report *report)
 {
 	report->no_room = folder_is_full(errno);
 	report->unreadable = (!strcmp(what, "read") || !strcmp(what, "open")) && folder_is_unreadable(errno);
-	snprintf(report->text, sizeof(report->text), "cannot %s '%s%s%s': %m", what, path_of(f), name ? "/" : "",
-		 name ? name : "");
+	snprintf(report->text, sizeof(report->text), "cannot %s '%s%s%s': %s", what, path_of(f), name ? "/" : "",
+		 name ? name : "", regular_strerror(errno));
 	return STORE_ESYSTEM;
 }
 
 int folder_fail_input(const struct folder *f, const char *what, const char *name, struct store_report *report)
 {
 	bool is_damage = folder_blames_file(errno);
+	int rc = errno == REGULAR_EIRREGULAR ? STORE_ECORRUPT : STORE_ESYSTEM;
 
 	folder_fail(f, what, name, report);
 	report->unreadable = is_damage;
-	return STORE_ESYSTEM;
+	return rc;
 }
 
 static int in_use(const struct folder *f, struct store_report *report)
@@ -94,10 +88,10 @@ static int lock_everywhere(struct folder *f, struct store_report *report)
 	static const char name[] = "lock";
 	struct flock all = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 
-	f->lock_fd = openat(f->fd, name, O_RDWR | O_CREAT | O_CLOEXEC, FILE_MODE);
+	f->lock_fd = folder_open(f, name, O_RDWR | O_CREAT);
 	/* The file is empty, so a damaged one is replaced. */
 	if (f->lock_fd < 0 && folder_is_unreadable(errno) && !unlinkat(f->fd, name, 0))
-		f->lock_fd = openat(f->fd, name, O_RDWR | O_CREAT | O_CLOEXEC, FILE_MODE);
+		f->lock_fd = folder_open(f, name, O_RDWR | O_CREAT);
 	if (f->lock_fd < 0)
 		return folder_fail(f, "make", name, report);
 	/* A file system without such locks is no network's. */
@@ -138,6 +132,7 @@ void folder_release(struct folder *f)
 	for (size_t i = 0; i < f->files; i++)
 		close(f->memory[i].fd);
 	free(f->memory);
+	buf_release(&f->renamed);
 	if (f->lock_fd >= 0)
 		close(f->lock_fd);
 	if (f->fd >= 0)
@@ -208,6 +203,76 @@ static int memory_rename(struct folder *f, const char *from, const char *to)
 	return 0;
 }
 
+/* --- On a disk --- */
+
+int folder_keep_foreign(struct folder *f, const char *name, const char *why)
+{
+	char kept[NAME_MAX + 1];
+	struct store_report report;
+	struct stat st;
+
+	snprintf(kept, sizeof(kept), "%s.foreign", name);
+	for (unsigned number = 2; !fstatat(f->fd, kept, &st, AT_SYMLINK_NOFOLLOW); number++)
+		snprintf(kept, sizeof(kept), "%s.foreign.%u", name, number);
+	if (renameat(f->fd, name, f->fd, kept))
+		return -1;
+	folder_say(f, name, &report, " %s, and is kept as '%s'", why, kept);
+	pthread_mutex_lock(&f->lock);
+	buf_add(&f->renamed, report.text, strlen(report.text) + 1);
+	pthread_mutex_unlock(&f->lock);
+	return 0;
+}
+
+bool folder_take_foreign_report(struct folder *f, struct store_report *report)
+{
+	*report = (struct store_report){};
+	pthread_mutex_lock(&f->lock);
+	if (f->renamed.len) {
+		snprintf(report->text, sizeof(report->text), "%s", f->renamed.at);
+		buf_drop(&f->renamed, strlen(report->text) + 1);
+	}
+	pthread_mutex_unlock(&f->lock);
+	return *report->text;
+}
+
+/* Two threads may find the same file.  The second one must not rename the file that the first one has created since. */
+static int keep_irregular(struct folder *f, const char *name)
+{
+	static pthread_mutex_t renaming = PTHREAD_MUTEX_INITIALIZER;
+	int rc = 0;
+
+	pthread_mutex_lock(&renaming);
+	if (is_irregular_file(f->fd, name))
+		rc = folder_keep_foreign(f, name, "is not a regular file");
+	pthread_mutex_unlock(&renaming);
+	return rc;
+}
+
+static int disk_open(struct folder *f, const char *name, int flags)
+{
+	int fd = regular_open(f->fd, name, flags);
+
+	if (fd >= 0 || errno != REGULAR_EIRREGULAR || !(flags & O_CREAT) || keep_irregular(f, name))
+		return fd;
+	return regular_open(f->fd, name, flags);
+}
+
+static int disk_rename(struct folder *f, const char *from, const char *to)
+{
+	int rc = renameat(f->fd, from, f->fd, to);
+
+	if (!rc || errno != EISDIR || keep_irregular(f, to))
+		return rc;
+	return renameat(f->fd, from, f->fd, to);
+}
+
+static int disk_remove(struct folder *f, const char *name)
+{
+	int rc = unlinkat(f->fd, name, 0);
+
+	return rc && errno == EISDIR ? keep_irregular(f, name) : rc;
+}
+
 /* --- Both --- */
 
 int folder_open(struct folder *f, const char *name, int flags)
@@ -216,7 +281,7 @@ int folder_open(struct folder *f, const char *name, int flags)
 
 	assert(strlen(name) < FOLDER_NAME_BYTES_MAX);
 	if (f->fd >= 0)
-		return open_with_retry(f->fd, name, flags);
+		return disk_open(f, name, flags);
 	pthread_mutex_lock(&f->lock);
 	fd = memory_open(f, name, flags);
 	pthread_mutex_unlock(&f->lock);
@@ -228,7 +293,7 @@ int folder_rename(struct folder *f, const char *from, const char *to)
 	int rc;
 
 	if (f->fd >= 0)
-		return renameat(f->fd, from, f->fd, to);
+		return disk_rename(f, from, to);
 	pthread_mutex_lock(&f->lock);
 	rc = memory_rename(f, from, to);
 	pthread_mutex_unlock(&f->lock);
@@ -240,7 +305,7 @@ int folder_remove(struct folder *f, const char *name)
 	int rc;
 
 	if (f->fd >= 0)
-		return unlinkat(f->fd, name, 0);
+		return disk_remove(f, name);
 	pthread_mutex_lock(&f->lock);
 	rc = memory_remove(f, name);
 	pthread_mutex_unlock(&f->lock);

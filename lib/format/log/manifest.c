@@ -65,7 +65,7 @@ static bool parse_manifest(const struct store *s, struct wire_walk w, struct man
 int manifest_read(struct store *s, struct store_report *report)
 {
 	char line[MANIFEST_BYTES];
-	int fd = folder_open(&s->folder, manifest_name, O_RDONLY | O_NONBLOCK), rc = 0;
+	int fd = folder_open(&s->folder, manifest_name, O_RDONLY), rc = 0;
 	ssize_t n = fd < 0 ? -1 : pread(fd, line, sizeof(line), 0);
 	const char *end = n > 0 ? memchr(line, '\n', (size_t)n) : nullptr;
 	struct manifest m;

@@ -6,6 +6,7 @@
 #include "lib/base/err.h"
 #include "lib/base/json/text.h"
 #include "lib/core/kit/digits.h"
+#include "lib/format/log/aside.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -152,6 +153,8 @@ static int look_around(struct store *s, struct store_report *report)
 		if (rc)
 			return rc;
 	}
+	if (s->folder.fd >= 0 && aside_check_markers(&s->folder, report))
+		return STORE_ECORRUPT;
 	if (s->snapshot_newest && !s->segments) {
 		folder_say(&s->folder, NULL, report, " has snapshots but no log");
 		return STORE_ECORRUPT;

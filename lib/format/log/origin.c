@@ -101,7 +101,7 @@ static struct marks read_open_file(int fd, const char *name, bool whole)
 
 static struct marks read_file(struct folder *folder, const char *name, bool whole)
 {
-	int fd = folder_open(folder, name, O_RDONLY | O_NONBLOCK);
+	int fd = folder_open(folder, name, O_RDONLY);
 	struct marks marks = {};
 
 	if (fd < 0)
@@ -356,28 +356,15 @@ bool store_snapshot_is_foreign(struct store *s, int fd)
 
 int origin_keep_foreign(struct store *s, const char *name)
 {
-	char kept[FOLDER_NAME_BYTES_MAX];
-	struct stat st;
-
 	if (s->folder.fd < 0 || !is_data_file(name) || is_own(&s->origins, label_or_restore_id(read_file(&s->folder, name, false))))
 		return 0;
-	snprintf(kept, sizeof(kept), "%s.foreign", name);
-	for (unsigned number = 2; !fstatat(s->folder.fd, kept, &st, AT_SYMLINK_NOFOLLOW); number++)
-		snprintf(kept, sizeof(kept), "%s.foreign.%u", name, number);
-	while (folder_rename(&s->folder, name, kept))
+	while (folder_keep_foreign(&s->folder, name, "belongs to another cluster"))
 		if (!space_make_room(s, STORE_BLOCK_BYTES))
 			return -1;
-	pthread_mutex_lock(&s->origins.lock);
-	folder_say(&s->folder, name, &s->origins.renamed, " belongs to another cluster, and is kept as '%s'", kept);
-	pthread_mutex_unlock(&s->origins.lock);
 	return 1;
 }
 
 bool store_take_foreign_report(struct store *s, struct store_report *report)
 {
-	pthread_mutex_lock(&s->origins.lock);
-	*report = s->origins.renamed;
-	s->origins.renamed.text[0] = '\0';
-	pthread_mutex_unlock(&s->origins.lock);
-	return *report->text;
+	return folder_take_foreign_report(&s->folder, report);
 }

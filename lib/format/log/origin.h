@@ -26,7 +26,6 @@ struct origins {
 	pthread_mutex_t lock;
 	uint64_t *own;                  /* labels */
 	size_t count, room;
-	struct store_report renamed;    /* the last foreign file that is not reported yet, or an empty text */
 };
 
 void origin_init(struct origins *);

@@ -71,7 +71,7 @@ static int read_file(struct reading *r, struct segment *segment, uint32_t end)
 	store_segment_name(name, r->at.segment);
 	fd = folder_open(&r->s->folder, name, O_RDONLY);
 	if (fd < 0 && folder_blames_file(errno))
-		return damaged(r, errno == ENOENT ? "the file is missing" : strerror(errno));
+		return damaged(r, errno == ENOENT ? "the file is missing" : regular_strerror(errno));
 	if (fd < 0)
 		return folder_fail(&r->s->folder, "open", name, r->report);
 	begin_again(lines);

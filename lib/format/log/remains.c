@@ -16,11 +16,6 @@ enum { READ_BYTES = 64 << 10, NUMBERS_MAX = 3 };
 
 /* --- The directory --- */
 
-static int open_file(struct remains *r, const char *name)
-{
-	return folder_open(&r->folder, name, O_RDONLY | O_NONBLOCK);
-}
-
 static bool is_denial(int error)
 {
 	return error == EACCES || error == EPERM;
@@ -41,7 +36,7 @@ static bool is_in_use(struct remains *r)
 
 	if (flock(r->folder.fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK)
 		return true;
-	fd = open_file(r, "lock");
+	fd = folder_open(&r->folder, "lock", O_RDONLY);
 	if (fd < 0)
 		return false;
 	is_locked = !fcntl(fd, F_GETLK, &lock) && lock.l_type != F_UNLCK;
@@ -86,7 +81,7 @@ static void read_manifest(struct remains *r)
 {
 	enum { FIRST, LAST, SNAPSHOT, OWNER, NEEDED, SUM, CLUSTER_ID, FIELDS };
 	char line[MANIFEST_BYTES];
-	int fd = open_file(r, STORE_MANIFEST_NAME);
+	int fd = folder_open(&r->folder, STORE_MANIFEST_NAME, O_RDONLY);
 	ssize_t len = fd < 0 ? -1 : pread(fd, line, sizeof(line), 0);
 	const char *end = len > 0 ? memchr(line, '\n', (size_t)len) : nullptr;
 	struct wire_value field[FIELDS];
@@ -256,7 +251,7 @@ int remains_open_segment(struct remains *r, uint32_t segment, struct store_repor
 		close(w->fd);
 	buf_clear(&w->bytes, STORE_KEEP_BYTES);
 	store_segment_name(name, segment);
-	w->fd = open_file(r, name);
+	w->fd = folder_open(&r->folder, name, O_RDONLY);
 	if (w->fd < 0 || fstat(w->fd, &st))
 		return fail_open(r, name, report);
 	w->segment = segment;
@@ -420,7 +415,7 @@ int remains_read_snapshot(struct remains *r, uint64_t index, store_line_fn *line
 	int fd;
 
 	snprintf(name, sizeof(name), "%016" PRIu64 ".snapshot", index);
-	fd = open_file(r, name);
+	fd = folder_open(&r->folder, name, O_RDONLY);
 	if (fd < 0) {
 		fail_open(r, name, report);
 		return report->unreadable ? STORE_ECORRUPT : STORE_ESYSTEM;
@@ -476,7 +471,7 @@ bool remains_read_headers(struct remains *r, void (*header)(void *ctx, struct wi
 		int fd;
 
 		snapshot_name(name, r->facts.snapshot[i], ".snapshot");
-		fd = open_file(r, name);
+		fd = folder_open(&r->folder, name, O_RDONLY);
 		if (fd < 0) {
 			r->facts.is_denied |= is_denial(errno);
 			continue;

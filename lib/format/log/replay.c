@@ -192,7 +192,8 @@ static bool continues_log(struct store *s, int fd, uint32_t segment)
 
 /*
  * Segments from the i-th on: 1 if something was written in one.  If the manifest agrees that the log never reached these files,
- * stray bytes in them are harmless.  Records that continue the log still count, because the manifest may be an older copy.
+ * stray bytes in them are harmless, and so are irregular files.  Records that continue the log still count, because the manifest
+ * may be an older copy.
  */
 static int any_written(struct replay *r, size_t i)
 {
@@ -204,6 +205,9 @@ static int any_written(struct replay *r, size_t i)
 	for (; i < s->segments && written == 0; i++) {
 		store_segment_name(name, s->segment[i].number);
 		int fd = folder_open(&s->folder, name, O_RDONLY);
+
+		if (fd < 0 && errno == REGULAR_EIRREGULAR && manifest_agrees)
+			continue;
 		int64_t at = fd < 0 ? -1 : damage_find(fd, 0, INT64_MAX, true);
 
 		if (fd >= 0 && at < INT64_MAX && manifest_agrees)

@@ -54,7 +54,7 @@ static ssize_t read_uncached(struct store *s, struct scrub *c, size_t len)
 	int error = EINVAL;
 
 	for (int direct = 1; direct >= 0 && got < 0 && error == EINVAL; direct--) {
-		int fd = folder_open(&s->folder, c->name, O_RDONLY | O_NONBLOCK | (direct ? O_DIRECT : 0));
+		int fd = folder_open(&s->folder, c->name, O_RDONLY | (direct ? O_DIRECT : 0));
 
 		if (fd >= 0 && !direct)
 			(void)posix_fadvise(fd, (off_t)c->read, (off_t)len, POSIX_FADV_DONTNEED);
@@ -178,7 +178,7 @@ static enum result scrub_segment(struct store *s, struct scrub *c)
 /* A start refuses damaged padding if records may have been there. */
 static enum result scrub_padding(struct store *s, struct scrub *c)
 {
-	int fd = folder_open(&s->folder, c->name, O_RDONLY | O_NONBLOCK), damage = -1;
+	int fd = folder_open(&s->folder, c->name, O_RDONLY), damage = -1;
 	enum result result = INTACT;
 	struct stat st;
 

@@ -102,7 +102,7 @@ int snapshot_file_publish(struct store *s, struct snapshot_file *f, struct store
 	}
 	snapshot_name(name, f->index, ".snapshot");
 	/* A file of this name is freed in steps, which must not begin before the rename is durable. */
-	replaced = folder_open(&s->folder, name, O_RDONLY | O_NONBLOCK);
+	replaced = folder_open(&s->folder, name, O_RDONLY);
 	s->publications++;
 	if (folder_flush(&s->folder, f->fd))
 		rc = folder_fail(&s->folder, "flush", part, report);
@@ -269,7 +269,8 @@ const char *store_snapshot_misnamed(const char *json, size_t len, uint64_t index
 int store_snapshot_open(struct store *s, uint64_t index, struct store_report *report)
 {
 	char name[FOLDER_NAME_BYTES_MAX];
-	int fd, error;
+	bool is_missing;
+	int fd, rc;
 
 	snapshot_name(name, index, ".snapshot");
 	fd = folder_open(&s->folder, name, O_RDONLY);
@@ -279,9 +280,9 @@ int store_snapshot_open(struct store *s, uint64_t index, struct store_report *re
 	}
 	if (fd >= 0)
 		return fd;
-	error = errno == ENOENT ? STORE_ENONE : STORE_ESYSTEM;
-	folder_fail_input(&s->folder, "open", name, report);
-	return error;
+	is_missing = errno == ENOENT;
+	rc = folder_fail_input(&s->folder, "open", name, report);
+	return is_missing ? STORE_ENONE : rc;
 }
 
 int snapshot_lines_end(const struct snapshot_lines *l, const struct store *s, uint64_t index, uint64_t bytes,

@@ -43,7 +43,7 @@ static uint64_t reserve_size(const struct store *s)
 {
 	struct stat st;
 
-	return fstatat(s->folder.fd, reserve_name, &st, 0) ? 0 : (uint64_t)st.st_size;
+	return fstatat(s->folder.fd, reserve_name, &st, 0) || !S_ISREG(st.st_mode) ? 0 : (uint64_t)st.st_size;
 }
 
 void store_measure(struct store *s, struct store_space *space)

@@ -254,7 +254,7 @@ void store_adopt_cluster_id(struct store *, uint64_t id);
 uint64_t store_snapshot_label(const char *header, size_t len);
 /* True if this open snapshot has been overwritten with a foreign one. */
 bool store_snapshot_is_foreign(struct store *, int fd);
-/* True if a foreign file was renamed since the last call.  The report then has both names. */
+/* True if a foreign or irregular file was renamed, and is not reported yet.  The report then has both names. */
 bool store_take_foreign_report(struct store *, struct store_report *);
 
 /* --- Deletion: a large file loses its name immediately, and its blocks later --- */

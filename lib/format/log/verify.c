@@ -25,7 +25,7 @@ static int changed(struct store *s, const char *name, struct store_report *repor
 /* Other errors, such as a lack of descriptors or a parent that became unsearchable, prove nothing. */
 static bool is_missing(void)
 {
-	return errno == ENOENT || errno == ENOTDIR || errno == ESTALE;
+	return errno == ENOENT || errno == ENOTDIR || errno == ESTALE || errno == REGULAR_EIRREGULAR;
 }
 
 static bool names_file(int directory, const char *name, int fd, uint64_t least_bytes)

@@ -2,6 +2,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/base/path.h"
+#include "lib/format/log/regular.h"
 #include "lib/node/kit/mismatch_record.h"
 #include "lib/node/keys/batch.h"
 #include "lib/node/salvage/job.h"
@@ -71,7 +72,7 @@ static bool is_outvoted(const struct sources *all, const struct source *source)
 	for (const struct source *s = all->source; s < all->source + all->count; s++) {
 		char *path = path_of(s->path, MISMATCH_FILE_NAME);
 
-		if (mismatch_record_read(open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), &record) && record.serial > newest.serial &&
+		if (mismatch_record_read(regular_open(AT_FDCWD, path, O_RDONLY), &record) && record.serial > newest.serial &&
 		    (record.cluster_id == s->cluster_id || !identity_is_id(s->cluster_id)))
 			newest = record;
 		free(path);

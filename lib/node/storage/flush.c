@@ -29,7 +29,7 @@ static void verify_directory(struct storage *s)
 		repair_die_displaced(rc == STORE_ESYSTEM ? EXIT_SYSTEM : EXIT_DATA, s->env->id, damage.report.text);
 	if (!store_verify_segments(s->store, &damage))
 		storage_report_damage(s, &damage);
-	if (store_take_foreign_report(s->store, &damage.report))
+	while (store_take_foreign_report(s->store, &damage.report))
 		warn("%s", damage.report.text);
 	s->hooks->directory_verified(s->env->node);
 }

@@ -124,17 +124,16 @@ static void a_start_stores_the_sum_that_a_crash_has_lost(void **state)
 	free(manifest.p);
 }
 
-/* A directory in place of the snapshot makes the rename fail, which leaves the manifest as a crash there would. */
+/* The loss of the received file makes the rename fail, which leaves the manifest as a crash there would. */
 static void both_files_pass_after_a_crash_during_a_replacement(void **state)
 {
 	struct bytes file[2] = { replace_snapshot(), file_bytes(in_dir(snapshot)) }, manifest;
 	uint64_t bytes;
 
 	(void)state;
-	assert_int_equal(unlink(in_dir(snapshot)) || mkdir(in_dir(snapshot), 0700), 0);
 	assert_int_equal(store_snapshot_receive(store, 5, 0, file[0].p, file[0].len, &report), 0);
+	assert_int_equal(unlink(in_dir("0000000000000005.received.part")), 0);
 	assert_int_equal(store_snapshot_install(store, 5, &bytes, &report), STORE_ESYSTEM);
-	assert_int_equal(rmdir(in_dir(snapshot)), 0);
 	manifest = file_bytes(in_dir("manifest"));
 	for (int i = 0; i < 2; i++) {
 		must_close();
