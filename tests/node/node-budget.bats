@@ -370,8 +370,7 @@ budget() {
 	[ "$(ulimit -d)$(ulimit -v)" = unlimitedunlimited ] || skip "the tests run under a resource limit"
 	assert_equal "$(FAULTLINE_MEMORY_SHARE=10 budget)" $((whole / 10))
 	[ -z "${SAN:-}" ] || skip "the sanitizers map more than any resource limit allows"
-	# The stacks of the workers depend on the version of libuv.
-	assert_regex "$(ulimit -d 102400 && budget)" "^($((68 << 20))|$((96 << 20)))$"
+	assert_equal "$(ulimit -d 102400 && budget)" $((96 << 20))
 	(($(ulimit -v 102400 && budget) < $(ulimit -d 102400 && budget)))
 }
 

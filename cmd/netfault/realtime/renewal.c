@@ -1,6 +1,6 @@
 /* renewal: see renewal.h */
 #include "cmd/netfault/realtime/renewal.h"
-#include "cmd/netfault/kit/thread.h"
+#include "lib/base/os/thread.h"
 
 #include <stdatomic.h>
 #include <time.h>

@@ -2,20 +2,15 @@
 #include "lib/node/kit/budget.h"
 #include "lib/base/clock.h"
 #include "lib/base/os/headroom.h"
-
-#include <uv/version.h>
+#include "lib/base/os/thread.h"
 
 enum {
 	BASE_BYTES = 16 << 20,          /* the program, its stacks, and the buffers that it keeps */
-	WORKERS = 4,
-	FIXED_STACK_BYTES = 8 << 20,    /* libuv maps that much per worker, whatever the limit on stacks is, */
-	FIXED_STACK_VERSION = 0x012d00, /* from version 1.45 on */
 	STATE_PER_RESERVE = 4,
 };
 
 void budget_detect(struct node_options *options)
 {
-	uint64_t stack_bytes = UV_VERSION_HEX < FIXED_STACK_VERSION ? BUDGET_STACK_BYTES : FIXED_STACK_BYTES;
 	struct memory_limit *limit = &options->memory;
 
 	if (!options->lockstep)
@@ -26,7 +21,7 @@ void budget_detect(struct node_options *options)
 	if (limit->bytes == UINT64_MAX)
 		limit->bytes = 0;
 	if (limit->counts_mappings)
-		limit->bytes -= earlier(WORKERS * stack_bytes, limit->bytes / 2);
+		limit->bytes -= earlier((uint64_t)BUDGET_WORKERS * HELPER_THREAD_STACK_BYTES, limit->bytes / 2);
 }
 
 static uint64_t base_bytes(const struct node_options *options)

@@ -12,7 +12,7 @@
 
 #include "lib/node/node.h"
 
-enum { BUDGET_STACK_BYTES = 1 << 20 };  /* of a worker thread, under a limit that counts mappings */
+enum { BUDGET_WORKERS = 4 };            /* threads.  A limit that counts mappings also counts their whole stacks */
 
 enum budget_holder {
 	BUDGET_REQUESTS,                /* that wait */

@@ -2,6 +2,7 @@
 #include "cmd/netfault/realtime/ends/probation.h"
 #include "cmd/netfault/kit/message.h"
 #include "cmd/netfault/realtime/ends/accepted.h"
+#include "lib/base/os/thread_pool.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -11,26 +12,25 @@
 
 enum { POLL_MS = 50, SLOW_POLL_MS = 1000 };
 
-/* --- The file.  The event loop must not wait for the disk, so libuv's pool changes it. --- */
+/* --- The file.  The event loop must not wait for the disk, so a worker changes it. --- */
 
 struct file_job {
-	uv_work_t work;
 	const char *path;
 	int error;
 };
 
-static void remove_file(uv_work_t *work)
+static void remove_file(void *arg)
 {
-	struct file_job *job = work->data;
+	struct file_job *job = arg;
 
 	job->error = unlink(job->path) ? errno : 0;
 }
 
-static void mark_file(uv_work_t *work)
+static void mark_file(void *arg)
 {
 	static const char text[] = "The other hosts have allow lines.  To give every client all keys here, remove this file and reload.\n";
-	struct file_job *job = work->data;
-	const int fd = open(job->path, O_WRONLY | O_CLOEXEC);
+	struct file_job *job = arg;
+	const int fd = open(job->path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0 || write(fd, text, strlen(text)) < 0 || fsync(fd))
 		job->error = errno;
@@ -38,22 +38,23 @@ static void mark_file(uv_work_t *work)
 		close(fd);
 }
 
-static void on_file_changed(uv_work_t *work, int status)
+static void on_file_changed(void *arg)
 {
-	struct file_job *job = work->data;
+	struct file_job *job = arg;
 
-	(void)status;
 	if (job->error && job->error != ENOENT)
 		warn("cannot update '%s': %s", job->path, strerror(job->error));
 	free(job);
 }
 
-static void change_file(const struct probation *p, uv_work_cb change)
+static void change_file(struct probation *p, void (*change)(void *))
 {
 	struct file_job *job = must_malloc(sizeof(*job));
 
-	*job = (struct file_job){ .work.data = job, .path = p->path };
-	uv_queue_work(p->clients->ports->loop, &job->work, change, on_file_changed);
+	*job = (struct file_job){ .path = p->path };
+	if (!p->worker)
+		p->worker = thread_pool_start(p->clients->ports->loop, 1);
+	thread_pool_run(p->worker, change, on_file_changed, job);
 }
 
 /* --- The state --- */
@@ -192,6 +193,8 @@ void probation_reload(struct probation *p)
 
 void probation_close(struct probation *p)
 {
+	if (p->worker)
+		thread_pool_stop(p->worker);
 	timer_free(&p->poll);
 	names_release(&p->new_peers);
 }

@@ -22,6 +22,7 @@ struct probation {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct names new_peers;         /* that are on probation too */
 	struct timer *poll;
+	struct thread_pool *worker;     /* nullptr before the first change of the file */
 };
 
 /* Call before the report is opened. */

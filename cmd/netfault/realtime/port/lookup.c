@@ -1,7 +1,7 @@
 /* lookup: see lookup.h */
 #include "cmd/netfault/realtime/port/lookup.h"
 #include "lib/base/err.h"
-#include "cmd/netfault/kit/thread.h"
+#include "lib/base/os/thread.h"
 
 #include <errno.h>
 #include <netdb.h>

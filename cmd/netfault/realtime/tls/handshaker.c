@@ -1,7 +1,7 @@
 /* handshaker: see handshaker.h */
 #include "cmd/netfault/realtime/tls/handshaker.h"
 #include "lib/base/err.h"
-#include "cmd/netfault/kit/thread.h"
+#include "lib/base/os/thread.h"
 
 static struct handshaker_step *pop(struct linked_queue *queue)
 {

@@ -1,4 +1,5 @@
 /* The part of libuv that a node uses, in virtual time. Work for other threads runs here, after a drawn delay. */
+#include "lib/base/os/thread_pool.h"
 #include "tests/node/search/virtual/virtual.h"
 
 #include <assert.h>
@@ -19,9 +20,9 @@ struct handle {
 };
 
 struct work {
-	uv_work_t *request;
-	uv_work_cb work;                /* nullptr once it has run */
-	uv_after_work_cb done;
+	void *arg;
+	void (*work)(void *);           /* nullptr once it has run */
+	void (*done)(void *);
 	uint64_t work_ns, done_ns;
 };
 
@@ -108,16 +109,18 @@ void uv_close(uv_handle_t *handle, uv_close_cb callback)
 	*find(handle) = (struct handle){ .owner = callback ? handle : nullptr, .active = callback, .on_close = callback };
 }
 
-int uv_queue_work(uv_loop_t *loop, uv_work_t *request, uv_work_cb work, uv_after_work_cb done)
+/* The result only has to differ from nullptr. */
+struct thread_pool *thread_pool_start(uv_loop_t *loop, size_t count) { return (void)loop, (void)count, (struct thread_pool *)works; }
+
+void thread_pool_run(struct thread_pool *workers, void (*work)(void *), void (*done)(void *), void *arg)
 {
 	uint64_t takes_ns = link_draw_ns(order.disk_ns), rest_ns = 2 * (takes_ns - link_draw_ns(takes_ns));
 
-	(void)loop;
+	(void)workers;
 	assert(work_count < WORKS_MAX);
 	works[work_count++] = (struct work){
-		request, work, done, .work_ns = order.now_ns + takes_ns - rest_ns, .done_ns = order.now_ns + takes_ns,
+		arg, work, done, .work_ns = order.now_ns + takes_ns - rest_ns, .done_ns = order.now_ns + takes_ns,
 	};
-	return 0;
 }
 
 /* --- The loop --- */
@@ -162,10 +165,10 @@ static bool run_work(struct work *w, uint64_t *wake_ns)
 	}
 	if (w->work) {
 		w->work = nullptr;
-		was.work(was.request);
+		was.work(was.arg);
 	} else {
 		*w = works[--work_count];
-		was.done(was.request, 0);
+		was.done(was.arg);
 	}
 	return true;
 }

@@ -1,8 +1,10 @@
 /* thread: starts a helper thread, which has a small stack and receives no signal. */
-#ifndef NETFAULT_KIT_THREAD_H
-#define NETFAULT_KIT_THREAD_H
+#ifndef BASE_OS_THREAD_H
+#define BASE_OS_THREAD_H
 
 #include <pthread.h>
+
+enum { HELPER_THREAD_STACK_BYTES = 1 << 20 };
 
 /* Returns 0, or an errno. */
 int helper_thread_start(pthread_t *, void *(*run)(void *), void *argument);

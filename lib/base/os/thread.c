@@ -1,9 +1,7 @@
 /* thread: see thread.h */
-#include "cmd/netfault/kit/thread.h"
+#include "lib/base/os/thread.h"
 
 #include <signal.h>
-
-enum { STACK_BYTES = 1 << 20 };
 
 int helper_thread_start(pthread_t *thread, void *(*run)(void *), void *argument)
 {
@@ -12,7 +10,7 @@ int helper_thread_start(pthread_t *thread, void *(*run)(void *), void *argument)
 	int why;
 
 	pthread_attr_init(&attributes);
-	pthread_attr_setstacksize(&attributes, STACK_BYTES);
+	pthread_attr_setstacksize(&attributes, HELPER_THREAD_STACK_BYTES);
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	why = pthread_create(thread, &attributes, run, argument);
