@@ -94,10 +94,13 @@ static void draw_weak_nodes(uint64_t count)
 	draw_put("priorities", priorities);
 }
 
-/* Returns the rate at which a weak leader can send to each follower. */
+/*
+ * Returns the rate at which a weak leader can send to each follower. At the lowest rate, the round trip of the smallest window
+ * exceeds the election timeout, so even a leader that should stay resigns.
+ */
 static uint64_t draw_uplink(uint64_t count)
 {
-	uint64_t link_kbit = DRAW(300, 300, 500, 1000);
+	uint64_t link_kbit = has.equal_links || has.single_write ? DRAW(600, 1000) : DRAW(300, 600, 600, 1000);
 
 	if (!has.weak_uplink)
 		return 300;

@@ -12,6 +12,7 @@
 #include <sys/param.h>
 
 enum { BACKOFF_FACTOR = 3, REPLY_TIMEOUTS = 3 };
+enum { FIRST_WINDOW_BYTES = 32 << 10 };                 /* see lib/node/outbox/link.c */
 
 static const uint64_t PROBE_NS_MAX = SECOND, OUTAGE_NS_MAX = 15 * SECOND;
 static const uint64_t FIRST_BACKOFF_NS = 9 * SECOND;    /* see "Preferred leader" in faultline-cluster(7) */
@@ -24,22 +25,23 @@ struct hazard {
 static struct hazard *hazards;
 static size_t hazard_count, hazard_room;
 static uint64_t slowdown_ns;            /* when the uplinks became slow under load, or 0 */
+static uint64_t first_led_ns[NODES];    /* when each node first led under load since then, or 0 */
 
 static struct backoff {
 	uint64_t since_ns, length_ns;   /* 0: the node has not given way */
 } backoffs[NODES];
 
-/* The time in which a weak leader sends one value of the load to all its followers. */
-static uint64_t value_time_ns(void)
+/* The time in which a weak leader sends these bytes to each of its followers. */
+static uint64_t uplink_time_ns(uint64_t bytes)
 {
 	uint64_t copies = set.uplink_shared ? set.first - 1 : 1;
 
-	return bandwidth_time_ns(copies * set.load_bytes, set.weak_uplink ? set.uplink_kbit : 0);
+	return bandwidth_time_ns(copies * bytes, set.weak_uplink ? set.uplink_kbit : 0);
 }
 
 uint64_t unequal_reply_limit_ns(void)
 {
-	return REPLY_TIMEOUTS * request_timeout_ns() + 2 * value_time_ns();
+	return REPLY_TIMEOUTS * request_timeout_ns() + 2 * uplink_time_ns(set.load_bytes);
 }
 
 /* --- Elections --- */
@@ -54,15 +56,22 @@ static bool may_give_way(const struct node *n)
 	return unequal_was_weak(n, world.now_ns - MIN(world.now_ns, request_timeout_ns()));
 }
 
-/* A sender does not fragment a line for a link that it has found to be fast. Such a line can delay the heartbeats. */
-static bool is_surprised_by_slowdown(const struct node *n)
+/*
+ * Until a leader has measured a link, its first window can delay the heartbeats. So can a line that it has not fragmented,
+ * because the link was fast until then.
+ */
+static bool has_unmeasured_links(const struct node *n)
 {
-	return n->bit & set.weak_uplink && slowdown_ns && world.now_ns <= slowdown_ns + value_time_ns() + SECOND;
+	uint64_t since_ns = MAX(first_led_ns[n - world.node], slowdown_ns);
+	uint64_t in_flight_bytes = FIRST_WINDOW_BYTES + (since_ns == slowdown_ns ? set.load_bytes : 0);
+
+	return n->bit & set.weak_uplink && world.now_ns <= since_ns + uplink_time_ns(in_flight_bytes) + SECOND;
 }
 
 void unequal_note_slowdown(void)
 {
 	slowdown_ns = world.now_ns;
+	memset(first_led_ns, 0, sizeof(first_led_ns));
 }
 
 static const char *why_leader_should_stay(const struct node *n)
@@ -99,7 +108,7 @@ void unequal_judge_election(const struct node *previous, const struct node *lead
 		tell("%s IS PREFERRED", leader->name);
 	else if (may_give_way(previous))
 		*backoff = (struct backoff){ world.now_ns, MAX(FIRST_BACKOFF_NS, BACKOFF_FACTOR * backoff->length_ns) };
-	else if (!is_surprised_by_slowdown(previous))
+	else if (!has_unmeasured_links(previous))
 		found(text_of("unequal nodes: the leader changes although %s", why_leader_should_stay(previous)),
 		      "from %s to %s at %" PRIu64 " ms", previous->name, leader->name, world.now_ns / MS);
 	judge_return(previous, leader);
@@ -120,6 +129,8 @@ void unequal_note_leader(const struct node *leader)
 	static size_t reign;
 	bool is_weak = unequal_was_weak(leader, world.now_ns);
 
+	if (!first_led_ns[leader - world.node])
+		first_led_ns[leader - world.node] = world.now_ns;
 	if (is_weak && leader != weak_leader)
 		reign = add_hazard();
 	if (is_weak)
@@ -208,12 +219,13 @@ static void judge_throughput(const struct client_write *writes, size_t count)
 
 void unequal_judge_writes(void)
 {
+	uint64_t single_limit_ns = OUTAGE_NS_MAX + uplink_time_ns(set.load_bytes);
 	size_t count;
 	const struct client_write *writes = clients_writes(&count);
 
 	for (const struct client_write *w = writes; w < writes + count; w++) {
 		judge_reply(w);
-		if (is_single_write(w) && (is_disturbed(w) || finished_ns(w) - w->began_ns > OUTAGE_NS_MAX + value_time_ns()))
+		if (is_single_write(w) && (is_disturbed(w) || finished_ns(w) - w->began_ns > single_limit_ns))
 			report_write(w, "one large write does not succeed");
 		else if (healthy_nodes() && is_disturbed(w) && !is_in_outage(w))
 			report_write(w, w->is_probe ? "small writes stay slow" : "writes that a majority could serve fail");

@@ -151,11 +151,11 @@ static void advance(void)
 {
 	const struct node *previous = leader;
 
+	unequal_note_leader(leader);
 	clients_send();
 	run_for(LOOK_NS);
 	if (find_new_leader())
 		unequal_judge_election(previous, leader, transfer_is_pending() && leader == transfer.target);
-	unequal_note_leader(leader);
 	follow_transfer();
 }
 
