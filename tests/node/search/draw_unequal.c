@@ -8,7 +8,7 @@
 	X(late_weakness, 30) X(passing_weakness, 15) X(closed_loop, 30) X(light_load, 8) X(single_write, 12) \
 	X(weak_entrance, 10) X(loaded_transfer, 25)
 
-enum { LOAD_MS = 21000, SHORT_LOAD_MS = 10000, BACKOFF_LOAD_MS = 50000 };
+enum { LOAD_MS = 21000, SHORT_LOAD_MS = 14000, BACKOFF_LOAD_MS = 50000 };
 
 static struct unequal_features {
 #define X(name, percent) bool name;
@@ -95,12 +95,13 @@ static void draw_weak_nodes(uint64_t count)
 }
 
 /*
- * Returns the rate at which a weak leader can send to each follower. At the lowest rate, the round trip of the smallest window
- * exceeds the election timeout, so even a leader that should stay resigns.
+ * Returns the rate at which a weak leader can send to each follower. Flow control protects the heartbeats only from 1 Mbit/s
+ * on (FLOW_UNMEASURED_RATE), so a leader that must stay gets that rate.
  */
 static uint64_t draw_uplink(uint64_t count)
 {
-	uint64_t link_kbit = has.equal_links || has.single_write ? DRAW(600, 1000) : DRAW(300, 600, 600, 1000);
+	bool must_stay = has.equal_links || has.single_write;
+	uint64_t link_kbit = must_stay ? 1000 : DRAW(300, 600, 600, 1000);
 
 	if (!has.weak_uplink)
 		return 300;
@@ -148,7 +149,7 @@ static void draw_times(void)
 {
 	bool is_weak = has.weak_uplink || has.weak_disk || has.weak_memory || has.weak_volume;
 	uint64_t from_ms = has.late_weakness ? 500 + draw_below(3000) : 0;
-	uint64_t load_ms = has.single_write || !is_weak ? SHORT_LOAD_MS : LOAD_MS;
+	uint64_t load_ms = has.single_write || has.equal_links || !is_weak ? SHORT_LOAD_MS : LOAD_MS;
 
 	if (has.weak_preferred && load_ms == LOAD_MS && draw_chance(25))
 		load_ms = BACKOFF_LOAD_MS;

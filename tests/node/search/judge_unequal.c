@@ -57,14 +57,16 @@ static bool may_give_way(const struct node *n)
 }
 
 /*
- * Until a leader has measured a link, its first window can delay the heartbeats. So can a line that it has not fragmented,
- * because the link was fast until then.
+ * Until a leader has measured a link, its first window can delay the heartbeats. If the link was fast until then, the window
+ * may also hold an unfragmented value and up to a second of the load.
  */
 static bool has_unmeasured_links(const struct node *n)
 {
 	uint64_t since_ns = MAX(first_led_ns[n - world.node], slowdown_ns);
-	uint64_t in_flight_bytes = FIRST_WINDOW_BYTES + (since_ns == slowdown_ns ? set.load_bytes : 0);
+	uint64_t in_flight_bytes = FIRST_WINDOW_BYTES;
 
+	if (since_ns == slowdown_ns)
+		in_flight_bytes += set.load_bytes + set.load_kbit * 1000 / 8;
 	return n->bit & set.weak_uplink && world.now_ns <= since_ns + uplink_time_ns(in_flight_bytes) + SECOND;
 }
 
@@ -208,7 +210,7 @@ static void judge_throughput(const struct client_write *writes, size_t count)
 	uint64_t served_ns = writes->began_ns;
 
 	for (const struct client_write *w = writes; w < writes + count; w++) {
-		if (w->is_probe)
+		if (w->is_probe || !w->attempt->reply)
 			continue;
 		if (has_type(w->attempt->reply, "write_ok"))
 			served_ns = w->began_ns;
