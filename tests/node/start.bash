@@ -43,6 +43,11 @@ seed() {
 	: >log
 }
 
+# replace OLD NEW: starts a node, adds it to the cluster, and removes a member.
+replace() {
+	kv net start "$2" && kv join "$2" && kv leave "$1" && kv wait caught-up
+}
+
 # fifos 'OPTIONS'...: one node per argument, on a bus of FIFOs that sends every line to all.
 fifos() {
 	local inputs

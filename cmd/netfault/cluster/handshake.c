@@ -135,7 +135,7 @@ void handshake_check_deadlines(struct handshake *h)
 
 /* --- init and its reply --- */
 
-/* `restarted` means that the node accepted the same member list before. Hosts may have been added or removed since. */
+/* `restarted` means that the node accepted the same member list before. The members may have changed since. */
 static void send_init(struct handshake *h, struct member *m)
 {
 	const struct net_options *o = h->run->options;
@@ -146,7 +146,7 @@ static void send_init(struct handshake *h, struct member *m)
 	buf_printf(line, "\"type\":\"init\",\"msg_id\":%d", INIT_MSG_ID);
 	message_put_string(line, ",\"node_id\":", m->end->name);
 	buf_printf(line, ",\"node_ids\":%.*s", (int)node_ids->len, node_ids->at);
-	if (!o->cluster.maelstrom && m->initialized && has_peers)
+	if (!o->cluster.maelstrom && m->initialized)
 		buf_puts(line, ",\"restarted\":true");
 	/* In real time, `siblings` reports the data of local nodes. */
 	if (has_peers || (o->lockstep && siblings_include_outsider(m)))

@@ -26,32 +26,46 @@ struct member_poll {
 	bool is_logged;
 };
 
+static void add_members(struct node *node, const struct members *members)
+{
+	for (uint32_t i = 0; i < members->count; i++)
+		if (!env_is_self(&node->env, members->member[i].name))
+			members_add(&node->member_poll->listed, wire_text_of(members->member[i].name));
+}
+
 static void add_listed(struct node *node, const char *list)
 {
 	struct members members;
 
 	directory_parse_members(list ? list : "", &members);
-	for (uint32_t i = 0; i < members.count; i++)
-		if (!env_is_self(&node->env, members.member[i].name))
-			members_add(&node->member_poll->listed, wire_text_of(members.member[i].name));
+	add_members(node, &members);
+}
+
+/* True if netfault runs this node beside the listed ones, as after `kv net start`, and no --nodes contradicts the directory. */
+static bool is_extra_node(const struct node *node)
+{
+	return node->init.is_unlisted && !node->init.other_nodes;
 }
 
 /* A sole member takes part in every change.  Without a cluster id, no reply could prove that it is from this cluster. */
-static bool may_have_missed_changes(const struct node *node)
+static bool may_be_confirmed(const struct node *node, const struct members *stored)
 {
-	struct standing standing;
+	bool is_sole_member = stored->count <= 1 && !is_extra_node(node);
 
-	consensus_standing(node->consensus, &standing);
-	return standing.members.count > 1 && identity_is_id(consensus_view(node->consensus)->cluster_id);
+	return !is_sole_member && identity_is_id(consensus_view(node->consensus)->cluster_id);
 }
 
 void member_poll_begin(struct node *node)
 {
 	struct member_poll *poll = node->member_poll = must_calloc(1, sizeof(*poll));
+	struct standing standing;
 
+	consensus_standing(node->consensus, &standing);
 	add_listed(node, node->init.members);
 	add_listed(node, node->init.other_nodes);
-	if (!poll->listed.count || !may_have_missed_changes(node) || isatty(STDIN_FILENO))
+	if (is_extra_node(node))
+		add_members(node, &standing.members);
+	if (!poll->listed.count || !may_be_confirmed(node, &standing.members) || isatty(STDIN_FILENO))
 		member_list_refuse(node, "");
 	poll->poll_id = env_random_id(&node->env);
 }
@@ -74,11 +88,13 @@ static bool confirms(const struct node *node, const struct wire_line *line)
 	json_t *status = json_loadb(line->body.p, line->body.len, 0, nullptr);
 	uint64_t commit = later(consensus_loaded_commit(node->consensus), apply_index(node->apply));
 	struct members members;
-	bool is_witness;
+	bool is_same_cluster = number_of(status, "cluster_id") == consensus_view(node->consensus)->cluster_id;
+	bool is_witness = is_same_cluster && number_of(status, "last_index") >= apply_visible_index(node->apply, commit) &&
+			  members_read(status, &members);
 
-	is_witness = number_of(status, "cluster_id") == consensus_view(node->consensus)->cluster_id &&
-		     number_of(status, "last_index") >= apply_visible_index(node->apply, commit) && members_read(status, &members);
 	json_decref(status);
+	if (is_extra_node(node))
+		return is_same_cluster;
 	return is_witness && members_find(&members, node->env.id) && member_list_fits(node, &members);
 }
 

@@ -5,6 +5,9 @@
  * status of each listed node.  It starts once a node with the same cluster id, and with a log that is not older, reports
  * members that include this node and fit the list.  Otherwise it exits with the error of member_list.h.
  *
+ * An init that omits this node lists the members at netfault's start, which may all have changed before `kv net start`.  This
+ * node may also have left, and be about to join again.  So it also asks its stored members, and the same cluster id suffices.
+ *
  * Invariant: during the poll the node neither votes nor serves, and it reports its data to the empty nodes (announce.h).
  */
 #ifndef NODE_STARTUP_MEMBER_POLL_H
