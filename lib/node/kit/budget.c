@@ -24,9 +24,12 @@ void budget_detect(struct node_options *options)
 		limit->bytes -= earlier((uint64_t)BUDGET_WORKERS * HELPER_THREAD_STACK_BYTES, limit->bytes / 2);
 }
 
+/* The unused pages of buffers and slabs do not shrink with the budget, and a limit that counts mappings counts them too. */
 static uint64_t base_bytes(const struct node_options *options)
 {
-	return earlier(BASE_BYTES, options->memory.bytes / 4);
+	uint64_t quarter = options->memory.bytes / 4;
+
+	return earlier(BASE_BYTES, options->memory.counts_mappings ? 3 * quarter : quarter);
 }
 
 uint64_t budget_state_limit(const struct node_options *options)
