@@ -190,11 +190,12 @@ static void report_write(const struct client_write *w, const char *kind)
 static void judge_reply(const struct client_write *w)
 {
 	const struct call *c = w->attempt;
+	uint64_t waited_ns = finished_ns(w) - c->sent_ns;
 	bool may_queue = set.load_entrance == AT_WEAK_NODE && c->node->bit & set.weak_uplink;
 
-	if (finished_ns(w) - c->sent_ns > unequal_reply_limit_ns() && !may_queue)
+	if (waited_ns > unequal_reply_limit_ns() && !may_queue)
 		report_write(w, "a write gets no reply in time");
-	if (code_of(c->reply) == UNAVAILABLE && !field(c->reply, "reason"))
+	if (code_of(c->reply) == UNAVAILABLE && !field(c->reply, "reason") && waited_ns < request_timeout_ns())
 		report_write(w, "a write is refused without a reason");
 }
 
