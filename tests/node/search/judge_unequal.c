@@ -104,7 +104,7 @@ void unequal_judge_election(const struct node *previous, const struct node *lead
 {
 	struct backoff *backoff = &backoffs[previous - world.node];
 
-	if (is_requested)
+	if (is_requested || (leader == previous && has_unmeasured_links(leader)))
 		return;
 	if (priority_of(leader) > priority_of(previous))
 		tell("%s IS PREFERRED", leader->name);
