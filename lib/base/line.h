@@ -3,6 +3,9 @@
  *
  * A line longer than the limit is skipped to its end and reported once.  What follows the
  * last newline when the input ends is a line too.
+ *
+ * A caller that is short of memory can set a lower limit, `hold_max`.  Of a line between the two
+ * limits, the reader keeps only the start and the end.
  */
 #ifndef BASE_LINE_H
 #define BASE_LINE_H
@@ -18,6 +21,9 @@ struct line_reader {
 	char *memory;
 	size_t start, end, seen;        /* unread bytes are start .. end; no newline in start .. seen */
 	size_t room, line_max;
+	size_t hold_max;                /* set by the caller at any time: 0, or at least 2 * LINE_READ_BYTES */
+	size_t omitted;                 /* bytes that were removed from the unfinished line */
+	size_t full_len;                /* of the last shortened line */
 	bool skipping;                  /* inside a line that is too long */
 	bool ended;                     /* the descriptor gave its end */
 	bool edited;                    /* set by the caller: a file that people edit, decoded as text.h says */
@@ -26,12 +32,14 @@ struct line_reader {
 };
 
 enum { LINE_READ_BYTES = 1 << 15 };     /* asked of a read at once: in a burst, what came first goes on while the rest is read */
+enum { LINE_END_BYTES = 512 };
 
 /* Every value above LINE_NONE comes with a line. */
 enum line_status {
 	LINE_NONE,                      /* read more, or nothing is left */
 	LINE_WHOLE,
 	LINE_TOO_LONG,                  /* line points to its first bytes, no more than LINE_READ_BYTES */
+	LINE_SHORTENED,                 /* line has the first LINE_READ_BYTES, and then at least the last LINE_END_BYTES */
 };
 
 /* line_max: bytes of a line, its newline not counted. */

@@ -218,7 +218,8 @@ void node_put_greeting(const struct node *node, struct buf *message)
 
 bool node_may_send_snapshot(struct node *node, const char *peer)
 {
-	return requests_may_send_snapshot(node->requests) && consensus_may_send_snapshot(node->consensus, peer);
+	return requests_may_send_snapshot(node->requests) && consensus_may_send_snapshot(node->consensus, peer) &&
+	       space_may_send_snapshot(node->space, peer);
 }
 
 void node_marked(struct node *node, struct wire_text mark)

@@ -20,6 +20,7 @@
  * - Below FLOW_UNMEASURED_RATE, short messages cause no probe.
  * - No limit is shared between trusted peers, so the data of a slow or dead peer never displaces that of another.
  * - A receiver holds at most `partial_bytes`, and so do all untrusted receivers together.  A message beyond that is lost.
+ * - All receivers together also keep to `memory_bytes`.  They report the start of a message for which that is too little.
  *
  * The module has no I/O and no clock, and treats messages as UTF-8 text.  It aborts if memory runs out.
  */
@@ -34,6 +35,7 @@ enum {
 	FLOW_RANGES_MAX = 64,           /* in an acknowledgment */
 	FLOW_SPAN_MAX = 8192,           /* fragments from the first unacknowledged one on */
 	FLOW_UNMEASURED_RATE = 125000,  /* bytes per second */
+	FLOW_START_BYTES = 1024,        /* that are reported of a message without memory */
 };
 
 /* The memory of incomplete messages.  `early` is the part of `bytes` that waits for earlier fragments. */
@@ -46,11 +48,17 @@ struct flow {
 	size_t window_bytes;            /* the window of a link that has not been measured recently */
 	size_t message_bytes;           /* the longest message that a receiver accepts */
 	size_t partial_bytes;
+	/*
+	 * The longest message for which there is memory now, or 0 for any.  Concurrent messages may take half as much again, and so
+	 * may the fragments that arrive early.  A message of up to a quarter of this length is always accepted.
+	 */
+	size_t memory_bytes;
 	uint64_t retry_ns;              /* at most, between the probes to a silent peer */
 	uint64_t reorder_max_ns;        /* a fragment that others have overtaken counts as lost after at most this delay */
 	uint64_t abandon_ns;            /* the messages to a peer that is silent for this long are dropped */
 	uint64_t next_id;               /* for streams and receivers.  Start it at a random number above 0 */
 
+	struct flow_usage held;         /* the total of all receivers */
 	struct flow_usage untrusted;    /* the total of the receivers that are not trusted */
 };
 
@@ -151,8 +159,9 @@ struct flow_delivery {
 		FLOW_COMPLETE,
 		FLOW_TOO_LONG,          /* the message exceeds `message_bytes` */
 		FLOW_NO_ROOM,           /* it does not fit into `partial_bytes` */
+		FLOW_NO_MEMORY,         /* it does not fit into `memory_bytes`; `text` is its start, and ends with a NUL */
 	} kind;
-	char *text;                     /* of a complete message; the caller frees it */
+	char *text;                     /* of the first and the last kind; the caller frees it */
 	size_t len;
 };
 /* Returns the next message that is complete or refused.  Call it until it returns false. */

@@ -11,6 +11,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* A sender's streams have increasing ids.  Those of another process are almost certainly further away than this. */
 enum { NEARBY_IDS = 1 << 20 };
@@ -78,6 +79,7 @@ static bool reserve(struct flow_receiver *r, struct flow_usage wanted)
 	if (total.bytes > r->flow->partial_bytes || (wanted.early && total.early > r->flow->partial_bytes / 2))
 		return false;
 	add_usage(&r->held, wanted);
+	add_usage(&r->flow->held, wanted);
 	if (!r->trusted)
 		add_usage(&r->flow->untrusted, wanted);
 	return true;
@@ -86,8 +88,21 @@ static bool reserve(struct flow_receiver *r, struct flow_usage wanted)
 static void release(struct flow_receiver *r, struct flow_usage freed)
 {
 	subtract_usage(&r->held, freed);
+	subtract_usage(&r->flow->held, freed);
 	if (!r->trusted)
 		subtract_usage(&r->flow->untrusted, freed);
+}
+
+static bool has_memory_for_message(const struct flow *flow, size_t len)
+{
+	size_t most = flow->memory_bytes, others = flow->held.bytes - flow->held.early;
+
+	return !most || len <= most / 4 || (len <= most && others + len <= most + most / 2);
+}
+
+static bool has_memory_for_early(const struct flow *flow, size_t len)
+{
+	return !flow->memory_bytes || flow->held.early + len <= flow->memory_bytes / 2;
 }
 
 static struct flow_usage early_usage(const struct flow_fragment *f)
@@ -152,7 +167,9 @@ static bool add_early(struct flow_receiver *r, const struct flow_fragment *f)
 
 	while (at < r->early_count && r->early[at].fragment.seq > f->seq)
 		at++;
-	if ((at < r->early_count && r->early[at].fragment.seq == f->seq) || !reserve(r, early_usage(f)))
+	if (at < r->early_count && r->early[at].fragment.seq == f->seq)
+		return false;
+	if (!has_memory_for_early(r->flow, f->len) || !reserve(r, early_usage(f)))
 		return false;
 	has_room = MEMORY_RESERVE(nullptr, r->early, r->early_room, r->early_count + 1);
 	copy = malloc(f->len + 1);
@@ -189,6 +206,16 @@ bool flow_receiver_add(struct flow_receiver *r, const struct flow_fragment *f, u
 
 /* --- Messages --- */
 
+static struct flow_delivery start_without_memory(const struct flow_fragment *f)
+{
+	size_t len = MIN(f->len, (size_t)FLOW_START_BYTES);
+	char *text = calloc(1, len + 1);
+
+	assert(text);
+	memcpy(text, f->data, len);
+	return (struct flow_delivery){ FLOW_NO_MEMORY, text, f->total };
+}
+
 /* Returns false if the message is refused. */
 static bool start_message(struct flow_receiver *r, const struct flow_fragment *f, struct flow_delivery *out)
 {
@@ -196,13 +223,20 @@ static bool start_message(struct flow_receiver *r, const struct flow_fragment *f
 
 	/* The sender has cancelled the message before. */
 	free(take_partial(r, p));
-	if (f->total > r->flow->message_bytes || !reserve(r, (struct flow_usage){ .bytes = f->total })) {
-		*out = (struct flow_delivery){ f->total > r->flow->message_bytes ? FLOW_TOO_LONG : FLOW_NO_ROOM, nullptr, f->total };
-		return false;
+	if (f->total > r->flow->message_bytes) {
+		*out = (struct flow_delivery){ FLOW_TOO_LONG, nullptr, f->total };
+	} else if (!has_memory_for_message(r->flow, f->total)) {
+		*out = start_without_memory(f);
+	} else if (!reserve(r, (struct flow_usage){ .bytes = f->total })) {
+		*out = (struct flow_delivery){ FLOW_NO_ROOM, nullptr, f->total };
+	} else {
+		*p = (struct partial){ .text = malloc(f->total + 1), .total = f->total };
+		if (p->text)
+			return true;
+		take_partial(r, p);
+		*out = start_without_memory(f);
 	}
-	*p = (struct partial){ .text = malloc(f->total + 1), .total = f->total };
-	assert(p->text);
-	return true;
+	return false;
 }
 
 /* Returns true if the fragment completes a message, or starts one that is refused. */

@@ -47,8 +47,10 @@ uint64_t store_snapshot_received_lines(const struct store *s)
 
 void store_snapshot_discard(struct store *s, uint64_t upto)
 {
-	if (s->received.index <= upto)
-		snapshot_file_abandon(s, &s->received);
+	if (s->received.index > upto || s->received.fd < 0)
+		return;
+	snapshot_file_abandon(s, &s->received);
+	line_release(&s->received_lines.reader);
 }
 
 int store_snapshot_install(struct store *s, uint64_t index, uint64_t *bytes, struct store_report *report)

@@ -22,6 +22,7 @@
 #define NODE_APPLY_APPLY_H
 
 #include "lib/node/consensus/consensus.h"
+#include "lib/node/kit/snapshot_text.h"
 #include "lib/node/machine.h"
 
 struct apply;
@@ -114,6 +115,9 @@ void apply_put_status(const struct apply *, json_t *status);
 
 struct snapshot_status {
 	uint64_t index, bytes;          /* of the newest snapshot; 0: there is none */
+	struct longest_lines longest;   /* of that snapshot, if this process has taken it and they are long; else 0 */
+	uint64_t offered_index;         /* of the last snapshot that a peer has begun to send, or 0 */
+	struct longest_lines offered_longest;   /* in its chunks so far */
 	bool unsupported;               /* the machine has declared that it gives no snapshots */
 	bool taking;                    /* a snapshot of this node's state is in progress */
 	bool taking_to_disk;            /* and it is written to the disk, not to memory */

@@ -26,6 +26,7 @@ struct snapshot_load {
 
 struct snapshots {
 	uint64_t index, bytes;          /* of the newest snapshot */
+	struct longest_lines longest;   /* see struct snapshot_status */
 	bool unsupported;               /* the machine gives none */
 	struct snapshot_load startup;   /* index 0: the snapshot that the node starts from is loaded */
 
@@ -48,6 +49,8 @@ struct snapshots {
 	/* snapshot_receive.c */
 	struct receiving *receiving;
 	struct buf chunk_in;            /* the chunk that was decoded last */
+	uint64_t offered_index;         /* of the snapshot to which the last stored chunk belongs */
+	struct line_meter offered_lines;
 
 	/* snapshot_send.c */
 	struct buf chunk_out;

@@ -22,6 +22,7 @@ void snapshot_replace_newest(struct apply *a, uint64_t index, uint64_t bytes)
 	s->previous = s->index + (s->bytes > PREVIOUS_KEPT_BYTES);
 	s->index = index;
 	s->bytes = bytes;
+	s->longest = (struct longest_lines){};
 }
 
 struct store_pos snapshot_oldest_needed(const struct apply *a, uint64_t index)

@@ -200,6 +200,10 @@ bool apply_store_chunk(struct apply *a, uint64_t index, uint64_t offset, bool do
 
 	if (!offset && is_foreign(a, index))
 		return false;
+	if (!offset)
+		s->offered_lines = (struct line_meter){};
+	s->offered_index = index;
+	snapshot_measure_lines(&s->offered_lines, &s->chunk_in);
 	if (a->hooks->snapshot_may_write(a->env->node, offset, s->chunk_in.len))
 		rc = store_snapshot_receive(store, index, offset, s->chunk_in.at, s->chunk_in.len, &report);
 	if (rc == STORE_ESYSTEM && !report.no_room)

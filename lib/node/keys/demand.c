@@ -69,6 +69,11 @@ struct kv_demand kv_demand(const struct kv *kv, struct wire_text body, uint64_t 
 	return demand;
 }
 
+uint64_t kv_operation_bytes(uint64_t count)
+{
+	return count * (OPERATION_BYTES + NEW_ITEM_BYTES);
+}
+
 /* Each operation starts with a bracket. */
 uint64_t kv_operation_bytes_max(struct wire_text text)
 {
@@ -77,5 +82,5 @@ uint64_t kv_operation_bytes_max(struct wire_text text)
 
 	for (const char *p = text.p; count < KV_TXN_OPS_MAX && (p = memchr(p, '[', (size_t)(end - p))); p++)
 		count++;
-	return count * (OPERATION_BYTES + NEW_ITEM_BYTES);
+	return kv_operation_bytes(count);
 }

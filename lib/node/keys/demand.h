@@ -19,6 +19,8 @@ struct kv_demand {
 
 /* `unapplied_bytes`: of the commands that will run first, and may add larger values.  An invalid request has no demand. */
 struct kv_demand kv_demand(const struct kv *, struct wire_text body, uint64_t unapplied_bytes);
+/* An upper bound of `operation_bytes` for this many operations. */
+uint64_t kv_operation_bytes(uint64_t count);
 /* An upper bound of `operation_bytes` for any request in this text, without parsing it. */
 uint64_t kv_operation_bytes_max(struct wire_text);
 

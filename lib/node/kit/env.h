@@ -31,6 +31,7 @@ struct counters {
 	struct {
 		uint64_t watch_bytes, replaced_snapshot_bytes;
 		uint64_t spare_bytes;   /* see budget.h */
+		uint64_t longest_line_bytes;    /* that the node can hold and pass on; 0: any */
 		bool output_is_backed_up;       /* see outbox_is_backed_up */
 		bool is_scarcer;        /* than disk space, so it explains any lack of room */
 	} memory;                       /* present values, not totals */

@@ -21,6 +21,33 @@ uint64_t snapshot_put_lines(struct buf *to, const struct buf *text)
 	return count;
 }
 
+/* Of the long lines of the store, only that of a session starts with {"s. */
+static void measure_part(struct line_meter *meter, const char *part, size_t len)
+{
+	constexpr size_t INITIAL = SNAPSHOT_CHECKSUM_BYTES + 2;
+	uint64_t *longest;
+
+	if (meter->unfinished <= INITIAL && INITIAL < meter->unfinished + len)
+		meter->is_session = part[INITIAL - meter->unfinished] == 's';
+	meter->unfinished += len;
+	longest = meter->is_session ? &meter->longest.of_session : &meter->longest.of_other;
+	if (meter->unfinished > *longest)
+		*longest = meter->unfinished;
+}
+
+void snapshot_measure_lines(struct line_meter *meter, const struct buf *piece)
+{
+	for (size_t at = 0; at < piece->len;) {
+		const char *newline = memchr(piece->at + at, '\n', piece->len - at);
+		size_t end = newline ? (size_t)(newline + 1 - piece->at) : piece->len;
+
+		measure_part(meter, piece->at + at, end - at);
+		if (newline)
+			meter->unfinished = 0;
+		at = end;
+	}
+}
+
 ssize_t snapshot_put_chunk(struct buf *b, const char *bytes, size_t len, size_t most)
 {
 	size_t whole = len > most ? most : len;

@@ -298,6 +298,7 @@ static void receive_fragment(struct outbox *o, const struct wire_line *line, str
 	if (news->why)
 		return;
 	l = open_link(o, line->src);
+	o->links.flow.memory_bytes = o->env->counters->memory.longest_line_bytes;
 	if (fragment.len && !fragment.offset)
 		flow_receiver_set_trusted(l->receiver, o->hooks->is_member(o->env->node, l->name));
 	if (!flow_receiver_add(l->receiver, &fragment, now_ns))

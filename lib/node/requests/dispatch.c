@@ -149,16 +149,33 @@ static bool claim_memory(struct requests *r, const struct origin *from, struct w
 	return false;
 }
 
-static bool refuse_if_too_large(struct requests *r, const struct origin *from, struct wire_text body)
+static void refuse_too_large(struct requests *r, const struct origin *from)
 {
 	struct buf text = { 0 };
 
-	if (space_request_fits(r->space, body))
-		return false;
 	space_put_request_refusal(r->space, &text);
 	outbox_reply_unavailable(r->outbox, from, REASON_MEMORY_FULL, text.at);
 	buf_release(&text);
-	return true;
+}
+
+/* The same for the peak of a long request.  Only a write can have to wait. */
+static bool peak_fits(struct requests *r, const struct origin *from, struct wire_text body, bool is_write)
+{
+	enum space_verdict verdict = space_admit_peak(r->space, write_batch(r), body, is_write);
+
+	if (verdict == SPACE_WAIT)
+		defer_write(r, from, body);
+	else if (verdict == SPACE_REFUSE)
+		refuse_too_large(r, from);
+	return verdict == SPACE_ACCEPT;
+}
+
+void requests_receive_oversized(struct requests *r, const struct origin *from, size_t len)
+{
+	if (space_admit_oversized(r->space, len) == SPACE_WAIT && from->forward)
+		outbox_return_request(r->outbox, from);
+	else
+		refuse_too_large(r, from);
 }
 
 /* Returns true if the write may join this turn's proposal.  Otherwise it has been refused, forwarded or queued. */
@@ -200,7 +217,7 @@ static void dispatch_to_class(struct requests *r, const struct origin *from, str
 	struct origin admin = *from;
 
 	admin.admin = true;
-	if (refuse_if_too_large(r, &admin, body))
+	if (!peak_fits(r, &admin, body, false))
 		return;
 	if (is_unprobed(body)) {
 		outbox_reply_error(r->outbox, &admin, WIRE_UNAVAILABLE, "no node had replied when the request was sent: retry it");
@@ -226,7 +243,7 @@ void requests_receive(struct requests *r, const struct origin *from, struct wire
 		dispatch_to_class(r, from, type, body);
 	else if (error)
 		outbox_reply_error(r->outbox, from, WIRE_MALFORMED, error);
-	else if (wait_refuse_if_full(r, from, body) || refuse_if_too_large(r, from, body))
+	else if (wait_refuse_if_full(r, from, body) || !peak_fits(r, from, body, class.kind == KV_WRITE))
 		return;
 	else if (class.kind == KV_READ)
 		dispatch_read(r, from, type, body);

@@ -148,7 +148,8 @@ static void receive_request(struct requests *r, const struct origin *from, const
 		dispatch_by_type(r, from, item->body);
 }
 
-static void receive_requests(struct requests *r, const struct wire_line *line, struct wire_walk items, uint64_t process)
+static void receive_requests(struct requests *r, const struct wire_line *line, struct wire_walk items, uint64_t process,
+			     size_t oversized_len)
 {
 	struct sender *sender = sender_of(r->forward_history, line->src, process);
 	struct forward_item item;
@@ -162,7 +163,10 @@ static void receive_requests(struct requests *r, const struct wire_line *line, s
 			continue;
 		from.forward = item.number;
 		from.account = item.has_client ? ledger_account(&r->ledger, item.client_id) : LEDGER_UNNAMED;
-		receive_request(r, &from, &item, line->deep);
+		if (oversized_len)
+			requests_receive_oversized(r, &from, oversized_len);
+		else
+			receive_request(r, &from, &item, line->deep);
 	}
 }
 
@@ -175,7 +179,7 @@ static void receive_replies(struct requests *r, struct wire_walk items)
 			forward_complete(r, item.number, item.body, item.was_sent);
 }
 
-bool requests_receive_forward(struct requests *r, const struct wire_line *line)
+static bool receive_message(struct requests *r, const struct wire_line *line, size_t oversized_len)
 {
 	enum { REQUESTS, ANSWERS, EPOCH, PROCESS, PENDING, FIELDS };
 	bool has_requests = wire_text_is(line->type, "forward");
@@ -192,11 +196,21 @@ bool requests_receive_forward(struct requests *r, const struct wire_line *line)
 	if (list->kind != WIRE_OTHER || !wire_walk_init(&items, list->json))
 		return true;
 	if (has_requests && wire_u64(&field[EPOCH], &epoch) && epoch && epoch == r->view->led_epoch)
-		receive_requests(r, line, items, process);
+		receive_requests(r, line, items, process, oversized_len);
 	if (has_requests || !forward_is_own_process(r, process))
 		return true;
 	receive_replies(r, items);
 	if (field[PENDING].kind == WIRE_OTHER && wire_walk_init(&items, field[PENDING].json))
 		forward_note_pending(r, items);
 	return true;
+}
+
+bool requests_receive_forward(struct requests *r, const struct wire_line *line)
+{
+	return receive_message(r, line, 0);
+}
+
+void requests_receive_oversized_forward(struct requests *r, const struct wire_line *line, size_t len)
+{
+	receive_message(r, line, len);
 }

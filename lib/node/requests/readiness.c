@@ -147,7 +147,9 @@ static bool is_ready(struct requests *r)
 {
 	if (r->env->is_rejoining || apply_pending_repair(r->apply) || apply_is_outvoted(r->apply))
 		return false;
-	return apply_index(r->apply) >= r->readiness->commit && !space_is_stalled(r->space) && !space_is_low(r->space);
+	if (space_is_stalled(r->space) || space_is_low(r->space) || space_is_unfit_to_lead(r->space))
+		return false;
+	return apply_index(r->apply) >= r->readiness->commit;
 }
 
 static bool is_unreachable(const struct polled_voter *voter)

@@ -6,6 +6,7 @@
  * Followers exchange no messages, and an idle node does not use its disk.  So the follower polls the other voters, and causes
  * flushes.  A voter is unreachable if it misses more than about one poll in six, and distant if its last reply has taken the
  * shortest election timeout.  The follower reports nothing while it lacks space, needs a repair, or applies entries too slowly.
+ * It also lacks space while it has no room for a recent write, for which it has given up the leadership.
  */
 #ifndef NODE_REQUESTS_READINESS_H
 #define NODE_REQUESTS_READINESS_H

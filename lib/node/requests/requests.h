@@ -55,6 +55,10 @@ void requests_receive(struct requests *, const struct origin *, struct wire_text
 /* The same for a write that is already parsed. */
 struct plain_write;
 void requests_receive_plain_write(struct requests *, const struct origin *, struct wire_text body, const struct plain_write *);
+/* Refuses or returns a request of this length, of which the node could receive only the start. */
+void requests_receive_oversized(struct requests *, const struct origin *, size_t len);
+/* The same for the first request of a peer's `forward`.  The line has that request without its content. */
+void requests_receive_oversized_forward(struct requests *, const struct wire_line *, size_t len);
 /* Handles a peer's message with forwarded requests, or with replies to them.  Returns false for any other type. */
 bool requests_receive_forward(struct requests *, const struct wire_line *);
 /* Handles a peer's reply to `status`, which this node sends to check it.  Returns false for any other message. */

@@ -13,9 +13,15 @@
 struct admit;
 
 struct admit *admit_new(struct capacity *, struct quorum *, struct clients *, struct demand *);
-/* See space_admit and space_claim. */
+/* See space_admit, space_claim, space_admit_peak and space_admit_oversized. */
 enum space_verdict admit_write(struct admit *, struct space_batch, struct space_write);
 enum space_verdict admit_claim(struct admit *, struct space_batch, struct wire_text body);
+enum space_verdict admit_peak(struct admit *, struct space_batch, struct wire_text body, bool is_write);
+enum space_verdict admit_oversized(struct admit *, size_t len);
+/* The peak of the last request that one of those two has refused, if only the peers lack the memory for it; else 0. */
+int64_t admit_peak_beyond_peers(const struct admit *);
+/* Logs that a peer's message without entries was dropped for its length, and shows that in the status. */
+void admit_note_dropped(struct admit *, size_t len);
 /* Makes the node free disk space for a peer's entries or a register, as it would for a growing write of this length. */
 void admit_wait_for_disk(struct admit *, size_t len);
 bool admit_is_waiting(const struct admit *);

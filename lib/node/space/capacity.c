@@ -41,7 +41,7 @@ int64_t capacity_largest_snapshot(const struct capacity *c)
 
 bool capacity_memory_is_scarcer(const struct capacity *c)
 {
-	if (memory_holds_files(c->memory) || c->stall->too_large_index)
+	if (memory_holds_files(c->memory) || c->stall->too_large_index || c->stall->avoids_peak)
 		return true;
 	return !c->stall->lacks_snapshot && c->ctx.env->options->memory.bytes && memory_room(c->memory) <= state_room_on_disk(c);
 }
@@ -58,6 +58,13 @@ bool capacity_is_low_on_disk(const struct capacity *c)
 	return c->is_low && !capacity_memory_is_scarcer(c);
 }
 
+static const char *stall_cause(const struct stall *stall)
+{
+	if (stall->too_large_index)
+		return "; it has stopped following the log, because a snapshot is too large for it";
+	return stall->avoids_peak ? "; it has stopped following the log, because a write is too large for it" : "";
+}
+
 /* A store whose clients write as soon as a key is deleted is low again and again.  It logs that once. */
 static void log_shortage(struct capacity *c)
 {
@@ -71,8 +78,8 @@ static void log_shortage(struct capacity *c)
 		warn("node '%s' has enough disk space again", c->ctx.env->id);
 	c->warned.of_disk = lacks_disk;
 	if (lacks_memory && !c->warned.of_memory) {
-		warn("node '%s' is low on memory: its budget is %" PRIu64 " MiB, set by %s; %s", c->ctx.env->id,
-		     whole_mib(budget->bytes), budget->source, memory_remedy(c->memory));
+		warn("node '%s' is low on memory: its budget is %" PRIu64 " MiB, set by %s; %s%s", c->ctx.env->id,
+		     whole_mib(budget->bytes), budget->source, memory_remedy(c->memory), stall_cause(c->stall));
 		c->warned.of_memory = true;
 	} else if (!lacks_memory && c->warned.of_memory && capacity_room(c).state > c->memory->margin) {
 		warn("node '%s' has enough memory again", c->ctx.env->id);

@@ -101,7 +101,7 @@ static bool separate_old_log(struct compaction *c)
 static bool is_tight(const struct compaction *c)
 {
 	const struct disk *disk = c->disk;
-	int64_t dropped = (int64_t)c->capacity->stall->dropped_bytes;
+	int64_t dropped = (int64_t)c->capacity->stall->dropped.bytes;
 
 	/* A dropped message comes again in a later turn, and must then find the node exhausted still. */
 	return disk_headroom(disk) < MAX(2 * disk->margin + disk->largest_register + disk->freeable / 2, 2 * dropped);

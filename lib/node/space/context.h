@@ -7,6 +7,7 @@
 
 enum { NEW_SEGMENT_BYTES = 128 << 10 }; /* more than a new segment preallocates */
 enum { RECORD_BYTES = 128 };            /* that the log adds to a command, at most */
+enum { LONG_MESSAGE_BYTES = 320 << 10 };        /* a longer message of a leader has a single entry */
 enum { STATE_PER_USEFUL_GAIN = 16 };    /* a snapshot is worth its cost if it frees this part of its size */
 #define MS UINT64_C(1000000)
 

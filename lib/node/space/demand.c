@@ -7,10 +7,10 @@
 #include <sys/param.h>
 
 enum {
-	LONG_REQUEST_BYTES = 64 << 10,
-	LONG_MESSAGE_BYTES = 320 << 10, /* a longer message of a peer has a single entry */
-	COPIES_OF_A_REQUEST = 6,        /* in the input, a queue, the log and the lanes */
-	SMALL_PEAK_BYTES = 8 << 20,     /* this much always fits, so that the batches of kv and kv-redis delete at any budget */
+	COPIES_OF_AN_ENTRY = 5,         /* at a follower: in the input, the log's buffer and cache, the state and the history */
+	COPIES_OF_UNAPPLIED = 2,        /* those that an earlier entry will still have after it is applied */
+	COPIES_OF_A_FORWARD = 5,        /* in the input, a queue, the batch, the output and the lane */
+	COPIES_OF_A_REGISTER = 10,      /* those of an entry, and of the promises to the proposers that read it */
 };
 
 struct demand {
@@ -40,11 +40,6 @@ static int64_t peak_bytes(const struct demand *d, size_t len, uint64_t operation
 	return (int64_t)(COPIES_OF_A_REQUEST * (uint64_t)len + operation_bytes);
 }
 
-static bool peak_fits(const struct demand *d, int64_t peak)
-{
-	return peak <= MAX(memory_for_peak(d->memory), SMALL_PEAK_BYTES);
-}
-
 int64_t demand_peak_of_message(const struct demand *d, struct wire_text body)
 {
 	if (body.len < LONG_MESSAGE_BYTES || !d->ctx.env->options->memory.bytes)
@@ -52,27 +47,46 @@ int64_t demand_peak_of_message(const struct demand *d, struct wire_text body)
 	return peak_bytes(d, body.len, kv_operation_bytes_max(body));
 }
 
-/* A leader with as little room has judged the entry itself.  Any other learns from the stall whether it needs this node. */
-bool demand_follower_avoids_peak(const struct demand *d, int64_t peak)
+/* A sender with as little room has judged the entry itself.  Any other leader learns from the stall whether it needs this node. */
+bool demand_follower_avoids_peak(const struct demand *d, struct entries_cost cost)
 {
 	const struct consensus_view *view = consensus_view(d->ctx.consensus);
+	int64_t room = memory_for_transit(d->memory);
 
-	return !peak_fits(d, peak) && *view->leader && !view->leads && !d->reports->is_needed && !reports_leader_lacks_memory(d->reports);
+	if (!cost.peak)
+		return false;
+	if (cost.is_judged)
+		return cost.len > d->ctx.env->counters->memory.longest_line_bytes;
+	if (COPIES_OF_AN_ENTRY * (int64_t)cost.len > room)
+		return true;
+	room -= COPIES_OF_UNAPPLIED * capacity_in_flight(d->capacity, (struct space_batch){});
+	return cost.peak > room && *view->leader && !view->leads && !d->reports->is_needed;
 }
 
-bool demand_request_fits(struct demand *d, struct wire_text body)
+/* The state has room for the copies of its largest register, and a sender with as little room has judged the value itself. */
+bool demand_registers_fit(const struct demand *d, struct wire_text sender, size_t len)
 {
-	const struct kv *keys;
-	int64_t peak;
+	return len < consensus_registers(d->ctx.consensus).largest_bytes + LONG_MESSAGE_BYTES ||
+	       reports_peer_lacks_memory(d->reports, sender) || COPIES_OF_A_REGISTER * (int64_t)len <= memory_for_transit(d->memory);
+}
 
-	if (body.len < LONG_REQUEST_BYTES || !d->ctx.env->options->memory.bytes)
-		return true;
-	keys = apply_keys(d->ctx.apply);
-	peak = peak_bytes(d, body.len, kv_operation_bytes_max(body));
-	capacity_measure_if_older(d->capacity, FRESH_NS);
-	if (!peak_fits(d, peak))
+int64_t demand_peak_of_request(struct demand *d, struct wire_text body, int64_t room)
+{
+	const struct kv *keys = apply_keys(d->ctx.apply);
+	int64_t peak = peak_bytes(d, body.len, kv_operation_bytes_max(body));
+
+	if (peak > room)
 		peak = peak_bytes(d, body.len, keys ? kv_demand(keys, body, 0).operation_bytes : 0);
-	if (!peak_fits(d, peak))
+	return peak;
+}
+
+bool demand_may_forward(struct demand *d, size_t len)
+{
+	int64_t peak = COPIES_OF_A_FORWARD * (int64_t)len;
+	struct space_write write = { .peak = peak };
+	bool leader_would_accept = reports_leader_lacks_memory(d->reports) && memory_fits_write(d->memory, write);
+
+	if (peak > memory_for_transit(d->memory) && !leader_would_accept)
 		return false;
 	memory_expect_peak(d->memory, peak);
 	return true;

@@ -9,17 +9,18 @@ enum { PAUSE_TIMEOUTS = 10, PAUSE_NS_PER_BYTE = 200 };
 struct followers {
 	struct space_context ctx;
 	const struct disk *disk;
-	struct reports *reports;
+	const struct memory_account *memory;
+	const struct reports *reports;
 	/* The log before this snapshot is kept for followers, even if writes have to wait, until this time. */
 	struct old_log { uint64_t snapshot, until_ns; } old_log;
 	uint64_t snapshot_for_peer_ns;  /* the earliest time for the next snapshot on behalf of a stalled follower */
 };
 
-struct followers *followers_new(const struct disk *disk, struct reports *reports)
+struct followers *followers_new(const struct capacity *capacity, const struct reports *reports)
 {
 	struct followers *f = must_calloc(1, sizeof(*f));
 
-	*f = (struct followers){ .ctx = disk->ctx, .disk = disk, .reports = reports };
+	*f = (struct followers){ .ctx = capacity->ctx, .disk = capacity->disk, .memory = capacity->memory, .reports = reports };
 	return f;
 }
 
@@ -58,17 +59,60 @@ bool followers_trim_log(struct followers *f, bool urgent)
 
 /* --- Stalled followers --- */
 
+static bool exceeds_memory(const struct followers *f, struct peer_limits limits)
+{
+	struct snapshot_status snapshot = apply_snapshot_status(f->ctx.apply);
+
+	if (limits.refused_snapshot && limits.refused_snapshot == snapshot.index)
+		return true;
+	return !memory_lines_fit(f->memory, snapshot.bytes, snapshot.longest, limits.load_room);
+}
+
+bool followers_may_send_snapshot(const struct followers *f, const char *peer)
+{
+	return !exceeds_memory(f, reports_peer_limits(f->reports, wire_text_of(peer)));
+}
+
+/* A state that is small enough may still have a session whose stored replies make too long a line. */
+static int64_t shortfall_of_peer(const struct followers *f, const struct peer_report *p)
+{
+	struct snapshot_status snapshot = apply_snapshot_status(f->ctx.apply);
+	struct longest_lines session = { .of_session = snapshot.longest.of_session };
+	int64_t bytes = disk_snapshot_bytes(f->disk) - p->snapshot_room;
+
+	if (bytes <= 0 && !memory_lines_fit(f->memory, snapshot.bytes, session, p->limits.load_room))
+		return (int64_t)session.of_session / 2;
+	return bytes;
+}
+
+int64_t followers_shortfall(const struct followers *f)
+{
+	int64_t least = 0;
+
+	for (const struct peer_report *p = f->reports->peer; p < f->reports->peer + f->reports->count; p++) {
+		int64_t shortfall = p->snapshot_room > 0 ? shortfall_of_peer(f, p) : 0;
+
+		if (shortfall > 0 && (!least || shortfall < least))
+			least = shortfall;
+	}
+	return least;
+}
+
 /* The size of a program's state is known only after a snapshot. */
 static bool state_may_fit(const struct followers *f, int64_t room)
 {
 	return !apply_keys(f->ctx.apply) || disk_snapshot_bytes(f->disk) <= room;
 }
 
-static void replace_log_by_snapshot(struct followers *f, uint64_t complete, int64_t room)
+static void replace_log_by_snapshot(struct followers *f, uint64_t complete, const struct peer_report *p)
 {
 	struct snapshot_status snapshot = apply_snapshot_status(f->ctx.apply);
+	int64_t room = p->snapshot_room;
 
-	if (snapshot.index > complete && (int64_t)snapshot.bytes <= room) {
+	/* The peer would stall again at the next entry. */
+	if (!memory_values_fit(f->memory, p->limits.load_room))
+		return;
+	if (snapshot.index > complete && (int64_t)snapshot.bytes <= room && !exceeds_memory(f, p->limits)) {
 		if (storage_first_index(f->ctx.storage) <= snapshot.index)
 			followers_trim_log(f, true);
 		return;
@@ -89,9 +133,9 @@ void followers_help_stalled(struct followers *f)
 		return;
 	consensus_standing(f->ctx.consensus, &standing);
 	for (uint32_t i = 0; i < standing.members.count; i++) {
-		int64_t room = reports_peer_snapshot_room(f->reports, standing.members.member[i].name);
+		const struct peer_report *p = reports_of_peer(f->reports, wire_text_of(standing.members.member[i].name));
 
-		if (room > 0 && standing.match[i])
-			replace_log_by_snapshot(f, standing.complete[i], room);
+		if (p && p->snapshot_room > 0 && standing.match[i])
+			replace_log_by_snapshot(f, standing.complete[i], p);
 	}
 }

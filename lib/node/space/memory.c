@@ -1,6 +1,7 @@
 /* memory: see memory.h. */
 #include "lib/node/space/memory.h"
 #include "lib/node/keys/changes.h"
+#include "lib/node/keys/demand.h"
 #include "lib/node/keys/memory.h"
 
 #include <sys/param.h>
@@ -11,14 +12,30 @@ enum {
 	COPIES_AT_A_SOLE_NODE = 4, COPIES_PER_TWO_PEERS = 3,    /* of one write, without those that an earlier write has left */
 	LARGEST_STEP_BYTES = 1 << 20,   /* kv_memory rounds the largest record down to this */
 	COPIES_OF_A_SESSION = 2,
+	COPIES_OF_A_LINE = 3,           /* of a snapshot, beside its record: while it is read, or written again */
+	WHOLE_LINE_BYTES = (2 << 20) + (64 << 10),      /* a peer may send this much without fragments */
+	PROGRAM_BYTES = 4 << 20,        /* that an empty node has mapped */
+	TRANSIT_BYTES_MIN = 3 << 20,    /* for the messages of the usual size */
 	IMPORT_SESSION_BYTES = 8 << 20, /* those of `kv import` do not make a tiny budget low */
 	GROWTH_PER_LOGGED_BYTE = 12,    /* at most, by a transaction of tiny keys */
 };
 
 static const uint64_t COPIES_STAY_NS = 1000 * MS;      /* after their value is deleted */
 
+/* A tiny budget has no room for the session of `kv import`, so that may use what the system grants beyond --memory. */
+static int64_t find_slack(const struct memory_limit *budget)
+{
+	uint64_t granted;
+
+	if (!budget->bytes || strcmp(budget->source, "--memory") != 0)
+		return 0;
+	granted = memory_limit().bytes;
+	return (int64_t)MIN(granted - MIN(granted, budget->bytes), IMPORT_SESSION_BYTES / COPIES_OF_A_SESSION * (uint64_t)COPIES_OF_A_LINE);
+}
+
 void memory_start(struct memory_account *m)
 {
+	m->slack = find_slack(&m->ctx.env->options->memory);
 	host_memory_start(&m->host, storage_last_index(m->ctx.storage));
 }
 
@@ -60,11 +77,8 @@ static int64_t copies_of_a_write(const struct memory_account *m)
 static int64_t bytes_for_write(const struct memory_account *m, uint64_t len)
 {
 	uint64_t earlier_len = MIN(len, m->recent_largest + LARGEST_STEP_BYTES);
-	int64_t copies;
+	int64_t copies = m->write_copies;
 
-	if (!bytes_for_copies(m, len, COPIES_OF_A_VALUE))
-		return 0;
-	copies = copies_of_a_write(m);
 	return MAX(bytes_for_copies(m, len, copies), bytes_for_copies(m, earlier_len, MIN(2 * copies, COPIES_OF_A_VALUE)));
 }
 
@@ -76,9 +90,9 @@ static void measure_value_copies(struct memory_account *m, uint64_t largest_reco
 		m->recent_largest = largest;
 		m->recent_until_ns = m->ctx.env->now_ns + COPIES_STAY_NS;
 	}
-	m->value_copies = bytes_for_copies(m, largest_register, COPIES_OF_A_VALUE);
-	if (largest_record)
-		m->value_copies = MAX(m->value_copies, bytes_for_copies(m, largest_record, copies_of_a_write(m)));
+	m->write_copies = copies_of_a_write(m);
+	m->register_copies = bytes_for_copies(m, largest_register, COPIES_OF_A_VALUE);
+	m->value_copies = MAX(m->register_copies, bytes_for_copies(m, largest_record, m->write_copies));
 }
 
 /* The same for a session, which is one line of a snapshot. */
@@ -109,6 +123,14 @@ static int64_t file_bytes(const struct memory_account *m)
 	return (int64_t)(store_memory_bytes(storage_store(m->ctx.storage)) + m->ctx.env->counters->memory.replaced_snapshot_bytes);
 }
 
+/* A line that is passed on has two copies, and leaves a little room for others. */
+static uint64_t longest_line(const struct memory_account *m)
+{
+	int64_t bytes = memory_for_transit(m) / 5 * 2;
+
+	return (uint64_t)MAX(bytes, WHOLE_LINE_BYTES);
+}
+
 void memory_measure(struct memory_account *m)
 {
 	struct kv *keys = apply_keys(m->ctx.apply);
@@ -134,6 +156,7 @@ void memory_measure(struct memory_account *m)
 	host_memory_update(&m->host, &m->ctx, (struct budget_use){ m->state, m->files, m->expected_peak });
 	m->below_limit = limit(m) - m->state - m->files - m->host.taken;
 	m->per_snapshot_byte = keys ? (double)store.state / (double)kv_snapshot_bytes(keys) : 0;
+	m->ctx.env->counters->memory.longest_line_bytes = longest_line(m);
 	set_limits(m, keys, (int64_t)store.gaps);
 }
 
@@ -156,12 +179,35 @@ static int64_t state_room(const struct memory_account *m)
 
 /* --- Being low --- */
 
+static bool length_fits(const struct memory_account *m, int64_t len)
+{
+	return memory_fits_write(m, (struct space_write){ .len = (size_t)len, .grows = true });
+}
+
+static int64_t find_longest_write(const struct memory_account *m)
+{
+	int64_t fitting = 0, too_long = (int64_t)m->ctx.env->options->line_max;
+
+	if (length_fits(m, too_long))
+		return too_long;
+	while (too_long - fitting > 1) {
+		int64_t middle = (fitting + too_long) / 2;
+
+		if (length_fits(m, middle))
+			fitting = middle;
+		else
+			too_long = middle;
+	}
+	return fitting;
+}
+
 /* Sessions come and go.  A little room that they return does not end a shortage, so that refusals are steady. */
 void memory_update_low(struct memory_account *m)
 {
 	if (state_room(m) <= 0)
 		m->low_data = m->data;
 	m->is_low = state_room(m) <= 0 || (m->is_low && m->data >= m->low_data && state_room(m) < m->margin / 4);
+	m->longest_write = find_longest_write(m);
 }
 
 int64_t memory_room(const struct memory_account *m)
@@ -206,13 +252,49 @@ const char *memory_remedy(const struct memory_account *m)
  * On a host, the resident memory shows what other requests have taken.  The history can return half of the spare memory.
  * A third stays free for the copies that a lagging follower causes later.
  */
-int64_t memory_for_peak(const struct memory_account *m)
+static int64_t room_for_peak(const struct memory_account *m, int64_t unused_by_state)
 {
 	const struct node_env *env = m->ctx.env;
-	int64_t planned = MAX(m->below_limit, 0) + m->value_copies + reserve_bytes(m) / 3 * 2;
+	int64_t planned = unused_by_state + reserve_bytes(m) / 3 * 2;
 	int64_t unused = (int64_t)(env->options->memory.bytes + env->counters->memory.spare_bytes / 2) - m->host.taken - m->host.held;
 
 	return m->host.held ? MIN(planned, unused / 3 * 2) : planned;
+}
+
+int64_t memory_for_peak(const struct memory_account *m)
+{
+	return room_for_peak(m, MAX(m->below_limit, 0) + m->value_copies);
+}
+
+/* The last third of a tiny budget reserve does not hold the program. */
+static int64_t program_excess(const struct memory_account *m)
+{
+	return MAX(PROGRAM_BYTES - reserve_bytes(m) / 3, 0);
+}
+
+/* A follower may hold a value whose copies exceed its budget, and then lacks that room. */
+int64_t memory_for_transit(const struct memory_account *m)
+{
+	int64_t room;
+
+	if (!has_budget(m))
+		return ROOM_UNLIMITED;
+	room = room_for_peak(m, MAX(m->below_limit + m->value_copies, 0)) - program_excess(m);
+	return MAX(room, TRANSIT_BYTES_MIN);
+}
+
+bool memory_fits_write(const struct memory_account *m, struct space_write w)
+{
+	if (!has_budget(m))
+		return true;
+	return (w.peak <= SMALL_PEAK_BYTES || w.peak <= memory_for_peak(m)) && (!w.grows || memory_needed(m, w) <= memory_room(m));
+}
+
+bool memory_fits_any_write(const struct memory_account *m)
+{
+	int64_t len = (int64_t)m->ctx.env->options->line_max, operations = (int64_t)kv_operation_bytes(KV_TXN_OPS_MAX);
+
+	return !has_budget(m) || (m->longest_write == len && memory_for_transit(m) >= COPIES_OF_A_REQUEST * len + 2 * operations);
 }
 
 void memory_expect_peak(struct memory_account *m, int64_t bytes)
@@ -258,16 +340,53 @@ bool memory_fits_backlog(const struct memory_account *m, uint64_t bytes)
 	return !has_budget(m) || (int64_t)bytes <= MAX(memory_below_ceiling(m), reserve_bytes(m) / 4);
 }
 
-/* The old state is freed before the new one is loaded. */
+/* The old state is freed before the new one is loaded, and no longer needs the room for its copies. */
+static int64_t room_without_keys(const struct memory_account *m)
+{
+	const struct kv *keys = apply_keys(m->ctx.apply);
+
+	return follower_room(m) + m->value_copies - m->register_copies + (keys ? (int64_t)kv_memory(keys).state : 0);
+}
+
 bool memory_fits_snapshot(struct memory_account *m, uint64_t bytes, uint64_t lines)
 {
 	int64_t needed = (int64_t)kv_memory_of_snapshot(bytes, lines);
 	const struct kv *keys = apply_keys(m->ctx.apply);
 
-	if (!has_budget(m) || !keys || needed <= (int64_t)kv_memory(keys).state + MAX(memory_below_ceiling(m), 0))
+	if (!has_budget(m) || !keys || needed <= (int64_t)kv_memory(keys).state || needed <= room_without_keys(m) + reserve_bytes(m) / 3)
 		return true;
 	m->per_offered_byte = (double)needed / (double)bytes;
 	return false;
+}
+
+struct load_room memory_for_loading(const struct memory_account *m)
+{
+	int64_t room = ROOM_UNLIMITED;
+
+	if (has_budget(m))
+		room = MAX(room_without_keys(m) + reserve_bytes(m) / 3 * 2 - program_excess(m), 0);
+	return (struct load_room){ room, room + m->slack };
+}
+
+static bool line_fits(uint64_t state_bytes, uint64_t len, int64_t room)
+{
+	return len < LONG_MESSAGE_BYTES || (int64_t)(state_bytes + COPIES_OF_A_LINE * len) <= room;
+}
+
+/* The state of a --machine is in another process, and has no sessions. */
+bool memory_lines_fit(const struct memory_account *m, uint64_t state_bytes, struct longest_lines longest, struct load_room room)
+{
+	if (!apply_keys(m->ctx.apply))
+		return line_fits(0, MAX(longest.of_other, longest.of_session), room.any);
+	return line_fits(state_bytes, longest.of_other, room.any) && line_fits(state_bytes, longest.of_session, room.session);
+}
+
+bool memory_values_fit(const struct memory_account *m, struct load_room room)
+{
+	const struct kv *keys = apply_keys(m->ctx.apply);
+	int64_t largest = keys ? (int64_t)kv_memory(keys).largest_record : 0;
+
+	return !largest || (int64_t)kv_snapshot_bytes(keys) + copies_of_a_write(m) * largest <= room.any;
 }
 
 void memory_forget_offered_snapshot(struct memory_account *m)
@@ -282,5 +401,5 @@ int64_t memory_largest_snapshot(const struct memory_account *m)
 
 	if (!has_budget(m) || !keys)
 		return ROOM_UNLIMITED;
-	return (int64_t)((double)((int64_t)kv_memory(keys).state + follower_room(m)) / MAX(per_byte, 1));
+	return (int64_t)((double)room_without_keys(m) / MAX(per_byte, 1));
 }

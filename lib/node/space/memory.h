@@ -17,6 +17,10 @@
 
 #define MEMORY_REMEDY "delete keys or raise the limit"
 
+/* A peak of this size always fits, so that the batches of kv and kv-redis delete at any budget. */
+enum { SMALL_PEAK_BYTES = 8 << 20 };
+enum { COPIES_OF_A_REQUEST = 6 };       /* in the input, a queue, the log and the lanes */
+
 /* The last measurement. */
 struct memory_account {
 	struct space_context ctx;
@@ -25,12 +29,16 @@ struct memory_account {
 	int64_t state;                  /* see budget.h */
 	int64_t data;                   /* the state without the sessions */
 	int64_t value_copies;           /* the part of the state that is kept free for the copies of its largest value */
+	int64_t register_copies;        /* what that part would be without the keys */
 	int64_t session_copies;         /* the same for its largest session */
 	uint64_t recent_largest;        /* the size of the largest value; if that is deleted, it counts until this time */
 	uint64_t recent_until_ns;
 	int64_t files;                  /* of --volatile */
 	int64_t below_limit;            /* the bytes up to the state's limit; negative above it */
 	int64_t margin;
+	int64_t slack;                  /* by which the copies of a session may exceed a budget that nothing enforces */
+	int64_t write_copies;           /* the number of copies that one write makes */
+	int64_t longest_write;          /* that fits and grows the state; at most the longest line of a client */
 	/* The memory per byte of a snapshot: of this state, and of the last one from a peer that was too large. */
 	double per_snapshot_byte, per_offered_byte;
 	bool is_low;
@@ -62,6 +70,12 @@ const char *memory_remedy(const struct memory_account *);
 int64_t memory_for_peak(const struct memory_account *);
 int64_t memory_for_claims(const struct memory_account *);
 uint64_t memory_for_backups(const struct memory_account *);
+/* The room for the copies of a line that this node has not judged itself.  Without a budget, it is unlimited. */
+int64_t memory_for_transit(const struct memory_account *);
+/* False if this node would refuse the write for its peak, or for the growth of the state. */
+bool memory_fits_write(const struct memory_account *, struct space_write);
+/* False if some request within the documented limits would not fit. */
+bool memory_fits_any_write(const struct memory_account *);
 /* Takes back the spare memory that such a peak needs. */
 void memory_expect_peak(struct memory_account *, int64_t bytes);
 
@@ -69,6 +83,15 @@ int64_t memory_below_ceiling(const struct memory_account *);
 bool memory_fits_backlog(const struct memory_account *, uint64_t bytes);
 /* True if a peer's snapshot with this many bytes and records can be loaded.  If not, its density counts until it is forgotten. */
 bool memory_fits_snapshot(struct memory_account *, uint64_t bytes, uint64_t lines);
+
+/* The room for a state together with the copies of its longest line in a snapshot.  A session's line may have more. */
+struct load_room { int64_t any, session; };
+
+struct load_room memory_for_loading(const struct memory_account *);
+/* False if a state that takes this much memory has a long line whose copies exceed the room. */
+bool memory_lines_fit(const struct memory_account *, uint64_t state_bytes, struct longest_lines, struct load_room);
+/* False if this node has a value with which a follower with that room would be above its ceiling. */
+bool memory_values_fit(const struct memory_account *, struct load_room);
 void memory_forget_offered_snapshot(struct memory_account *);
 int64_t memory_largest_snapshot(const struct memory_account *);
 

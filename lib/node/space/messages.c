@@ -28,19 +28,42 @@ static bool has_plenty(struct space *s, size_t len)
 	       (int64_t)len < memory_plenty(&s->memory, capacity_shared_room(&s->capacity));
 }
 
-static bool must_drop_entries(struct space *s, size_t bytes, int64_t peak)
+static void note_entries(struct space *s, struct entries_cost cost)
 {
-	stall_note_entries(&s->stall, storage_last_index(s->ctx.storage), bytes, peak);
+	stall_note_entries(&s->stall, storage_last_index(s->ctx.storage), consensus_view(s->ctx.consensus)->epoch, cost);
+	quorum_note_entries(s->quorum, cost.len);
+}
+
+/* The short messages that follow a long one may pass, but they do not end the stall.  The leader would repeat the long one. */
+static bool must_drop_entries(struct space *s, struct entries_cost cost)
+{
+	size_t bytes = cost.bytes;
+	bool was_stalled = stall_is_at_long_message(&s->stall), lacks_room, avoids_peak;
+
+	note_entries(s, cost);
 	if (disk_headroom(&s->disk) < verdict_entries_cost(&s->capacity, &s->reports, bytes) && !s->capacity.is_exhausted) {
 		admit_wait_for_disk(s->admit, bytes);
 		return true;
 	}
-	stall_set_dropping(&s->stall, !verdict_entries_fit(&s->capacity, &s->reports, bytes) ||
-			   demand_follower_avoids_peak(s->demand, peak));
-	if (s->stall.dropping)
+	lacks_room = !verdict_entries_fit(&s->capacity, &s->reports, bytes);
+	avoids_peak = demand_follower_avoids_peak(s->demand, cost);
+	if (!was_stalled || s->stall.dropped.len == cost.len)
+		stall_set_dropping(&s->stall, lacks_room, avoids_peak);
+	if (lacks_room || avoids_peak)
 		return true;
 	/* Entries leave half of the floor for votes and restarts. */
 	assert((int64_t)bytes <= disk_above_floor(&s->disk) + disk_floor(&s->disk) / 2);
+	memory_expect_peak(&s->memory, cost.peak);
+	return false;
+}
+
+/* Only the driver knows what a message about a register will log: see space_admit_register. */
+static bool must_drop_registers(struct space *s, const struct wire_line *line, int64_t peak)
+{
+	if (peak && !demand_registers_fit(s->demand, line->src, line->body.len)) {
+		admit_note_dropped(s->admit, line->body.len);
+		return true;
+	}
 	memory_expect_peak(&s->memory, peak);
 	return false;
 }
@@ -48,7 +71,7 @@ static bool must_drop_entries(struct space *s, size_t bytes, int64_t peak)
 bool space_must_drop(struct space *s, const struct wire_line *line)
 {
 	/* ACCEPTED is the list of a Paxos promise, whose values the winner of the election stores. */
-	enum { ENTRIES, VALUES, ACCEPTED, INSTANCE, DATA, SNAPSHOT_INDEX, FIELDS };
+	enum { ENTRIES, VALUES, ACCEPTED, INSTANCE, REGISTERS, DATA, SNAPSHOT_INDEX, FIELDS };
 	struct wire_value field[FIELDS];
 	int64_t peak = demand_peak_of_message(s->demand, line->body);
 	uint64_t index = 0;
@@ -56,21 +79,35 @@ bool space_must_drop(struct space *s, const struct wire_line *line)
 
 	if (!peak && !s->stall.dropping && !snapshot_gate_awaits_retry(s->gate) && has_plenty(s, line->body.len))
 		return false;
-	capacity_measure_if_older(&s->capacity, FRESH_NS);
+	capacity_measure_if_older(&s->capacity, peak ? 0 : FRESH_NS);
 	/* Any message can append a vote, and the floor has room for only so many. */
 	if (disk_above_floor(&s->disk) + disk_floor(&s->disk) < disk_floor(&s->disk) / 4)
 		return true;
-	wire_line_body(WIRE_NAMES("entries", "values", "accepted", "instance", "data", "last_included_index"), line, field);
-	/* Only the driver knows what a message about a register will log: see space_admit_register. */
-	if (field[INSTANCE].kind != WIRE_ABSENT)
-		memory_expect_peak(&s->memory, peak);
-	if (line->in_reply_to.kind != WIRE_ABSENT || field[INSTANCE].kind != WIRE_ABSENT)
+	wire_line_body(WIRE_NAMES("entries", "values", "accepted", "instance", "registers", "data", "last_included_index"), line, field);
+	if (line->in_reply_to.kind != WIRE_ABSENT)
 		return false;
+	if (field[INSTANCE].kind != WIRE_ABSENT || field[REGISTERS].kind != WIRE_ABSENT)
+		return must_drop_registers(s, line, peak);
 	wire_u64(&field[SNAPSHOT_INDEX], &index);
 	if (field[DATA].kind != WIRE_ABSENT)
 		return !snapshot_gate_may_receive(s->gate, index);
 	bytes = stored_bytes(&field[ENTRIES]) + stored_bytes(&field[VALUES]) + stored_bytes(&field[ACCEPTED]);
-	return bytes && must_drop_entries(s, bytes, peak);
+	return bytes && must_drop_entries(s, (struct entries_cost){
+		.len = line->body.len, .bytes = bytes, .peak = peak, .is_judged = reports_peer_lacks_memory(&s->reports, line->src),
+	});
+}
+
+void space_note_oversized(struct space *s, struct wire_text sender, size_t len, bool has_entries)
+{
+	if (!has_entries) {
+		admit_note_dropped(s->admit, len);
+		return;
+	}
+	note_entries(s, (struct entries_cost){
+		.len = len, .bytes = len, .peak = COPIES_OF_A_REQUEST * (int64_t)len,
+		.is_judged = reports_peer_lacks_memory(&s->reports, sender),
+	});
+	stall_set_dropping(&s->stall, false, true);
 }
 
 bool space_is_stalled(const struct space *s)
@@ -89,7 +126,7 @@ void space_note_room(struct space *s, struct wire_text peer, const struct wire_v
 {
 	/* The next entries for this peer may leave before the end of the turn. */
 	if (reports_receive(&s->reports, peer, field))
-		quorum_update(s->quorum, (struct room){});
+		quorum_update(s->quorum);
 }
 
 bool space_has_reports(const struct space *s)
@@ -100,4 +137,9 @@ bool space_has_reports(const struct space *s)
 bool space_may_send_entries(struct space *s, const char *peer)
 {
 	return reports_may_send_entries(&s->reports, peer);
+}
+
+bool space_may_send_snapshot(const struct space *s, const char *peer)
+{
+	return followers_may_send_snapshot(s->followers, peer);
 }

@@ -6,6 +6,9 @@
 
 enum { TRANSFER_ATTEMPTS = 3 };         /* after that many, a full leader assumes that it stays the leader */
 
+/* A node that has given way to another is unfit to lead for this long after the last write that it had no room for. */
+static const uint64_t UNFIT_NS = 600'000 * MS;
+
 static const struct room unlimited = { ROOM_UNLIMITED, ROOM_UNLIMITED };
 
 struct quorum {
@@ -13,6 +16,12 @@ struct quorum {
 	const struct capacity *capacity;
 	struct reports *reports;
 	struct room room;
+	int64_t peak_room;
+	struct {
+		struct space_write write;       /* for which this node has last handed over the leadership */
+		uint64_t until_ns;
+		bool is_repeated;       /* it had done so before, and then seemed to have room again */
+	} unfit;
 	uint64_t transfer_ns;           /* the earliest time for the next transfer of the leadership */
 	uint64_t led_epoch, led_since_ns;       /* of this node's last leadership */
 	unsigned transfers;             /* attempts in that leadership, without a long pause between them */
@@ -23,7 +32,9 @@ struct quorum *quorum_new(const struct capacity *capacity, struct reports *repor
 {
 	struct quorum *q = must_calloc(1, sizeof(*q));
 
-	*q = (struct quorum){ .ctx = capacity->ctx, .capacity = capacity, .reports = reports, .room = unlimited };
+	*q = (struct quorum){
+		.ctx = capacity->ctx, .capacity = capacity, .reports = reports, .room = unlimited, .peak_room = ROOM_UNLIMITED,
+	};
 	return q;
 }
 
@@ -32,18 +43,31 @@ struct room quorum_room(const struct quorum *q)
 	return q->room;
 }
 
+int64_t quorum_peak_room(const struct quorum *q)
+{
+	return q->peak_room;
+}
+
 /* --- The members' room --- */
 
 /* The room of all members.  Sets of members have one bit per position in the configuration. */
 struct survey {
 	struct standing standing;
 	uint64_t voters, responsive, self;
-	int64_t state[MEMBERS_MAX], log[MEMBERS_MAX];
+	int64_t state[MEMBERS_MAX], log[MEMBERS_MAX], peak[MEMBERS_MAX];
 };
 
 static bool is_quorum(const struct quorum *q, const struct survey *v, uint64_t set)
 {
 	return consensus_is_quorum(q->ctx.consensus, set & v->voters, v->voters);
+}
+
+static int64_t peak_room_of(const struct quorum *q, const char *name)
+{
+	struct peer_limits limits = reports_peer_limits(q->reports, wire_text_of(name));
+	uint64_t budget = q->ctx.env->options->memory.bytes;
+
+	return !budget || limits.budget < budget ? limits.peak_room : ROOM_UNLIMITED;
 }
 
 static void survey(const struct quorum *q, struct survey *v)
@@ -59,6 +83,7 @@ static void survey(const struct quorum *q, struct survey *v)
 
 		v->state[i] = room.state;
 		v->log[i] = room.log;
+		v->peak[i] = peak_room_of(q, m->name);
 		v->voters |= m->voter ? bit : 0;
 		if (env_is_self(q->ctx.env, m->name))
 			v->self = bit;
@@ -85,8 +110,8 @@ static int64_t best(const struct quorum *q, const struct survey *v, uint64_t set
 
 /* --- Transfers of the leadership --- */
 
-/* Of the most up-to-date voters, returns the one with the most room.  A voter that lags may be slow or hung. */
-static const char *best_successor(const struct quorum *q, const struct survey *v)
+/* Of the most up-to-date voters in the set, returns the one with the most room.  A voter that lags may be slow or hung. */
+static const char *best_successor(const struct quorum *q, const struct survey *v, uint64_t set)
 {
 	uint64_t current = consensus_view(q->ctx.consensus)->commit, most_match = 0;
 	const char *name = nullptr;
@@ -96,7 +121,7 @@ static const char *best_successor(const struct quorum *q, const struct survey *v
 		uint64_t match = MIN(v->standing.match[i], current + 1);
 		int64_t room = v->state[i] + v->log[i];
 
-		if (!((v->responsive & v->voters) >> i & 1) || !room || match < most_match || (match == most_match && room <= most))
+		if (!((set & v->voters) >> i & 1) || !room || match < most_match || (match == most_match && room <= most))
 			continue;
 		most_match = match;
 		most = room;
@@ -105,31 +130,9 @@ static const char *best_successor(const struct quorum *q, const struct survey *v
 	return name;
 }
 
-/* Equal disks fill at the same time.  The margin keeps the leadership from moving in circles then. */
 static unsigned recent_transfers(const struct quorum *q)
 {
 	return q->ctx.env->now_ns < q->transfer_ns + REPORT_TIMEOUTS * q->ctx.env->options->election_max_ns ? q->transfers : 0;
-}
-
-static bool others_have_room(const struct quorum *q, const struct survey *v, uint64_t others, struct room needed)
-{
-	int64_t margin = q->capacity->disk->margin;
-
-	return best(q, v, others, v->state) >= needed.state + margin ||
-	       (capacity_room(q->capacity).log < needed.log && best(q, v, others, v->log) >= needed.log + margin / 4);
-}
-
-static void transfer_if_others_have_room(struct quorum *q, const struct survey *v, struct room needed)
-{
-	const char *to = best_successor(q, v);
-
-	if (!others_have_room(q, v, v->responsive, needed))
-		return;
-	q->transfers = recent_transfers(q) + 1;
-	q->transfer_ns = q->ctx.env->now_ns + REPORT_TIMEOUTS * q->ctx.env->options->election_max_ns / 2;
-	/* A Paxos voter may lack the role to lead. */
-	if (to && (consensus_transfer(q->ctx.consensus, to) || consensus_transfer(q->ctx.consensus, "")))
-		warn("node '%s' is transferring leadership: %s", q->ctx.env->id, env_shortage(q->ctx.env));
 }
 
 static bool covers(struct room room, struct room needed)
@@ -137,11 +140,43 @@ static bool covers(struct room room, struct room needed)
 	return room.state >= needed.state && room.log >= needed.log;
 }
 
-static bool leader_lacks(const struct quorum *q, struct room needed)
+static bool lacks_room(const struct quorum *q, struct space_write w)
 {
-	if (!view_can_propose(consensus_view(q->ctx.consensus)) || q->ctx.env->now_ns < q->transfer_ns)
+	return !covers(capacity_room(q->capacity), disk_needed_room(q->capacity->disk, w)) || !memory_fits_write(q->capacity->memory, w);
+}
+
+/* Replicas have the same state, so a peer with the same budget that reports more room has merely applied less. */
+static bool has_more_memory(const struct quorum *q, struct peer_limits limits)
+{
+	int64_t budget = (int64_t)q->ctx.env->options->memory.bytes - q->capacity->memory->host.taken;
+
+	return !limits.budget || (int64_t)limits.budget > budget + q->capacity->memory->margin;
+}
+
+/* For a write that this node lacks the room for.  Equal disks fill together, so the margin keeps the leadership from moving in circles. */
+static bool peer_has_room(const struct quorum *q, const char *name, struct space_write w)
+{
+	struct room room = reports_peer_room(q->reports, name), needed = disk_needed_room(q->capacity->disk, w);
+	struct peer_limits limits = reports_peer_limits(q->reports, wire_text_of(name));
+	struct room own = capacity_room(q->capacity);
+	int64_t margin = q->capacity->disk->margin;
+
+	if ((w.grows && (int64_t)w.len > limits.write_room) || w.peak > limits.peak_room)
 		return false;
-	return !covers(capacity_room(q->capacity), needed);
+	if (!memory_fits_write(q->capacity->memory, w) && has_more_memory(q, limits) && covers(room, needed))
+		return true;
+	if (covers(own, needed))
+		return false;
+	return room.state >= needed.state + margin || (own.log < needed.log && room.log >= needed.log + margin / 4);
+}
+
+/* Returns the members of the set that have room, or none if they are not a quorum. */
+static uint64_t quorum_with_room(const struct quorum *q, const struct survey *v, uint64_t set, struct space_write w)
+{
+	for (uint32_t i = 0; i < v->standing.members.count; i++)
+		if (!peer_has_room(q, v->standing.members.member[i].name, w))
+			set &= ~(UINT64_C(1) << i);
+	return is_quorum(q, v, set) ? set : 0;
 }
 
 static void note_leadership(struct quorum *q)
@@ -153,6 +188,61 @@ static void note_leadership(struct quorum *q)
 	q->led_epoch = view->epoch;
 	q->led_since_ns = q->ctx.env->now_ns;
 	q->transfers = 0;
+}
+
+static void note_giving_way(struct quorum *q, struct space_write w)
+{
+	uint64_t now_ns = q->ctx.env->now_ns;
+
+	/* A low node is unfit in any case, and a further attempt belongs to the same leadership. */
+	if (!w.len)
+		return;
+	if (q->transfers == 1)
+		q->unfit.is_repeated = now_ns < q->unfit.until_ns;
+	q->unfit.write = w;
+	q->unfit.until_ns = now_ns + UNFIT_NS;
+}
+
+void quorum_hand_over(struct quorum *q, struct space_write w)
+{
+	const struct node_env *env = q->ctx.env;
+	uint64_t with_room;
+	struct survey v;
+	const char *to;
+
+	if (!view_can_propose(consensus_view(q->ctx.consensus)) || env->now_ns < q->transfer_ns || !lacks_room(q, w))
+		return;
+	note_leadership(q);
+	survey(q, &v);
+	with_room = quorum_with_room(q, &v, v.responsive, w);
+	if (!with_room)
+		return;
+	to = best_successor(q, &v, with_room);
+	q->transfers = recent_transfers(q) + 1;
+	q->transfer_ns = env->now_ns + REPORT_TIMEOUTS * env->options->election_max_ns / 2;
+	/* A Paxos voter may lack the role to lead. */
+	if (!to || !(consensus_transfer(q->ctx.consensus, to) || consensus_transfer(q->ctx.consensus, "")))
+		return;
+	note_giving_way(q, w);
+	warn("node '%s' is transferring leadership: %s", env->id,
+	     memory_fits_write(q->capacity->memory, w) ? env_shortage(env) : "its memory is full");
+}
+
+void quorum_note_entries(struct quorum *q, size_t len)
+{
+	uint64_t now_ns = q->ctx.env->now_ns;
+
+	if (now_ns < q->unfit.until_ns && len >= LONG_MESSAGE_BYTES && lacks_room(q, (struct space_write){ .len = len, .grows = true }))
+		q->unfit.until_ns = now_ns + UNFIT_NS;
+}
+
+bool quorum_has_better_leader(const struct quorum *q)
+{
+	struct space_write w = q->unfit.write;
+
+	if (q->ctx.env->now_ns >= q->unfit.until_ns)
+		return false;
+	return q->unfit.is_repeated || (lacks_room(q, w) && peer_has_room(q, consensus_view(q->ctx.consensus)->leader, w));
 }
 
 bool quorum_lack_is_of_minority(struct quorum *q, struct space_write w)
@@ -167,8 +257,8 @@ bool quorum_lack_is_of_minority(struct quorum *q, struct space_write w)
 		if (q->ctx.env->now_ns < MAX(v.standing.match[i] ? v.standing.heard_ns[i] : 0, q->led_since_ns) + outage_ns)
 			others |= UINT64_C(1) << i;
 	others &= ~v.self;
-	if (!covers(capacity_room(q->capacity), needed))
-		return recent_transfers(q) < TRANSFER_ATTEMPTS && others_have_room(q, &v, others, needed);
+	if (lacks_room(q, w))
+		return recent_transfers(q) < TRANSFER_ATTEMPTS && quorum_with_room(q, &v, others, w);
 	return !covers(q->room, needed) &&
 	       covers((struct room){ best(q, &v, others | v.self, v.state), best(q, &v, others | v.self, v.log) }, needed);
 }
@@ -239,23 +329,23 @@ static void find_dispensable(struct quorum *q, const struct survey *v)
 	}
 }
 
-void quorum_update(struct quorum *q, struct room needed)
+void quorum_update(struct quorum *q)
 {
-	bool lacks = leader_lacks(q, needed);
 	struct survey v;
 	uint64_t set;
 
 	note_leadership(q);
 	reports_forget_old(q->reports);
 	q->room = unlimited;
-	if (!q->reports->count && !lacks)
+	q->peak_room = ROOM_UNLIMITED;
+	if (!q->reports->count)
 		return;
 	survey(q, &v);
 	/* If silence alone breaks the quorum, the disks are not the cause. */
 	set = is_quorum(q, &v, v.responsive | v.self) ? v.responsive | v.self : v.voters;
-	if (is_quorum(q, &v, set))
+	if (is_quorum(q, &v, set)) {
 		q->room = (struct room){ best(q, &v, set, v.state), best(q, &v, set, v.log) };
+		q->peak_room = best(q, &v, set, v.peak);
+	}
 	find_dispensable(q, &v);
-	if (lacks)
-		transfer_if_others_have_room(q, &v, needed);
 }

@@ -66,13 +66,30 @@ enum wire_reason space_put_refusal(const struct space *s, struct space_write w, 
 	return c.budget ? REASON_MEMORY_FULL : REASON_DISK_FULL;
 }
 
+static void put_peers_without_peak(const struct space *s, int64_t peak, struct buf *text)
+{
+	uint64_t budget = 0;
+
+	for (const struct peer_report *p = s->reports.peer; p < s->reports.peer + s->reports.count; p++) {
+		if (p->limits.peak_room >= peak)
+			continue;
+		buf_printf(text, "%s'%s'", budget ? ", " : "", p->name);
+		budget = MAX(budget, p->limits.budget);
+	}
+	buf_printf(text, "; the budget is %" PRIu64 " MiB; split the request, " MEMORY_REMEDY, whole_mib(budget));
+}
+
 void space_put_request_refusal(const struct space *s, struct buf *text)
 {
 	const struct memory_limit *budget = &s->ctx.env->options->memory;
 
-	buf_printf(text, WIRE_MEMORY_FULL "no room for a request of this size on '%s'; the budget is %" PRIu64
-		   " MiB, set by %s; split the request, %s", s->ctx.env->id, whole_mib(budget->bytes), budget->source,
-		   s->memory.host.taken ? "close idle connections, " MEMORY_REMEDY : MEMORY_REMEDY);
+	buf_puts(text, WIRE_MEMORY_FULL "no room for a request of this size on ");
+	if (admit_peak_beyond_peers(s->admit))
+		put_peers_without_peak(s, admit_peak_beyond_peers(s->admit), text);
+	else
+		buf_printf(text, "'%s'; the budget is %" PRIu64 " MiB, set by %s; split the request, %s", s->ctx.env->id,
+			   whole_mib(budget->bytes), budget->bytes ? budget->source : "no limit",
+			   s->memory.host.taken ? "close idle connections, " MEMORY_REMEDY : MEMORY_REMEDY);
 	buf_putc(text, '\0');
 }
 

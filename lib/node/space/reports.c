@@ -7,12 +7,26 @@
 /* More than a leader can have in flight. */
 #define DISK_PLENTY_BYTES KNOB(DISK_PLENTY_BYTES, 256 << 20)
 
-static struct peer_report *find(struct reports *r, struct wire_text name)
+/* A long entry that a stalled peer has dropped is sent again at this rate: 11 MB take about 18 minutes. */
+enum { RESEND_NS_PER_BYTE = 100'000 };
+
+static const struct peer_limits no_limits = {
+	.write_room = ROOM_UNLIMITED, .peak_room = ROOM_UNLIMITED, .load_room = { ROOM_UNLIMITED, ROOM_UNLIMITED },
+};
+
+const struct peer_report *reports_of_peer(const struct reports *r, struct wire_text name)
 {
 	for (size_t i = 0; i < r->count; i++)
 		if (wire_text_is(name, r->peer[i].name))
 			return &r->peer[i];
 	return nullptr;
+}
+
+static struct peer_report *find(struct reports *r, struct wire_text name)
+{
+	const struct peer_report *p = reports_of_peer(r, name);
+
+	return p ? &r->peer[p - r->peer] : nullptr;
 }
 
 /* --- Sending --- */
@@ -26,20 +40,63 @@ static int64_t plenty_bytes(const struct reports *r)
 	if (r->ctx.env->counters->memory.is_scarcer)
 		return (int64_t)MIN(DISK_PLENTY_BYTES, budget_reserve(r->ctx.env->options));
 	if (r->ctx.env->options->lockstep && r->capacity->disk->measured.total >= DISK_PLENTY_BYTES)
-		return r->capacity->disk->margin + 2 * (int64_t)r->capacity->stall->dropped_bytes;
+		return r->capacity->disk->margin + 2 * (int64_t)r->capacity->stall->dropped.bytes;
 	return (int64_t)DISK_PLENTY_BYTES;
+}
+
+/* The free space of a large disk changes from run to run, which the messages of a simulated run must not. */
+static int64_t reported_log_room(const struct reports *r, struct room room)
+{
+	return MIN(room.log, r->ctx.env->options->lockstep ? (int64_t)DISK_PLENTY_BYTES : (int64_t)WIRE_NUMBER_MAX);
+}
+
+static void put_room(struct buf *message, const char *name, int64_t room)
+{
+	if (room < (int64_t)WIRE_NUMBER_MAX)
+		buf_printf(message, ",\"%s\":%jd", name, (intmax_t)room);
+}
+
+static void put_limits(const struct reports *r, struct buf *message)
+{
+	const struct memory_account *memory = r->capacity->memory;
+	const struct stall *stall = r->capacity->stall;
+
+	buf_printf(message, ",\"limits\":{\"budget\":%ju", (uintmax_t)r->ctx.env->options->memory.bytes);
+	if (!memory_fits_any_write(memory)) {
+		put_room(message, "write_room", memory->longest_write);
+		put_room(message, "peak_room", memory_for_transit(memory));
+	}
+	if (stall_is_active(stall)) {
+		struct load_room room = reports_load_room(r);
+
+		put_room(message, "load_room", room.any);
+		put_room(message, "session_room", room.session);
+	}
+	if (stall_is_at_long_message(stall))
+		wire_put_unless_zero(message, "dropped_bytes", stall->dropped.len);
+	wire_put_unless_zero(message, "refused_snapshot", stall->too_large_index);
+	buf_putc(message, '}');
+}
+
+static bool has_limits(const struct reports *r)
+{
+	const struct stall *stall = r->capacity->stall;
+
+	return !memory_fits_any_write(r->capacity->memory) || stall_is_at_long_message(stall) || stall->too_large_index;
 }
 
 void reports_put(struct reports *r, const char *peer, struct buf *message)
 {
 	const struct peer_report *p = r->count ? find(r, wire_text_of(peer)) : nullptr;
 	struct room room = capacity_room(r->capacity);
+	bool is_limited = has_limits(r);
 
 	assert(room.state >= 0);
 	assert(room.log >= 0);
-	if (room.state < plenty_bytes(r)) {
-		buf_printf(message, ",\"state_room\":%jd,\"log_room\":%jd", (intmax_t)room.state,
-			   (intmax_t)MIN(room.log, (int64_t)WIRE_NUMBER_MAX));
+	if (is_limited)
+		put_limits(r, message);
+	if (is_limited || room.state < plenty_bytes(r)) {
+		buf_printf(message, ",\"state_room\":%jd,\"log_room\":%jd", (intmax_t)room.state, (intmax_t)reported_log_room(r, room));
 		if (r->ctx.env->counters->memory.is_scarcer)
 			buf_printf(message, ",\"memory_budget\":%ju", (uintmax_t)r->ctx.env->options->memory.bytes);
 	}
@@ -71,9 +128,37 @@ static void note_demand(struct reports *r, bool dispensable, const struct wire_v
 	r->is_needed &= bytes > 0;
 }
 
+static int64_t parse_room(const struct wire_value *field)
+{
+	uint64_t room;
+
+	return wire_u64(field, &room) ? (int64_t)room : ROOM_UNLIMITED;
+}
+
+/* Release 0.7.0 sends no limits, and its budget only while it has little room. */
+static struct peer_limits parse_limits(const struct wire_value *object, uint64_t memory_budget)
+{
+	enum { BUDGET, WRITE_ROOM, PEAK_ROOM, LOAD_ROOM, SESSION_ROOM, DROPPED_BYTES, REFUSED_SNAPSHOT, FIELDS };
+	struct peer_limits limits = no_limits;
+	struct wire_value field[FIELDS];
+
+	limits.budget = memory_budget;
+	if (object->kind != WIRE_OTHER || *object->json.p != '{')
+		return limits;
+	wire_body(WIRE_NAMES("budget", "write_room", "peak_room", "load_room", "session_room", "dropped_bytes", "refused_snapshot"),
+		  object->json, field);
+	wire_u64(&field[BUDGET], &limits.budget);
+	limits.write_room = parse_room(&field[WRITE_ROOM]);
+	limits.peak_room = parse_room(&field[PEAK_ROOM]);
+	limits.load_room = (struct load_room){ parse_room(&field[LOAD_ROOM]), parse_room(&field[SESSION_ROOM]) };
+	wire_u64(&field[DROPPED_BYTES], &limits.dropped_bytes);
+	wire_u64(&field[REFUSED_SNAPSHOT], &limits.refused_snapshot);
+	return limits;
+}
+
 bool reports_receive(struct reports *r, struct wire_text name, const struct wire_value field[SPACE_FIELDS])
 {
-	enum { STATE_ROOM, LOG_ROOM, MEMORY_BUDGET, SNAPSHOT_ROOM, BACKLOG, DISPENSABLE };
+	enum { STATE_ROOM, LOG_ROOM, MEMORY_BUDGET, SNAPSHOT_ROOM, LIMITS, BACKLOG, DISPENSABLE };
 	const struct consensus_view *view = consensus_view(r->ctx.consensus);
 	struct peer_report *p = find(r, name);
 	uint64_t state, log, snapshot = 0;
@@ -96,6 +181,7 @@ bool reports_receive(struct reports *r, struct wire_text name, const struct wire
 	wire_u64(&field[SNAPSHOT_ROOM], &snapshot);
 	p->memory_budget = 0;
 	wire_u64(&field[MEMORY_BUDGET], &p->memory_budget);
+	p->limits = parse_limits(&field[LIMITS], p->memory_budget);
 	p->room = (struct room){ (int64_t)state, (int64_t)log };
 	p->snapshot_room = (int64_t)snapshot;
 	p->reported_ns = r->ctx.env->now_ns;
@@ -111,30 +197,42 @@ void reports_forget_old(struct reports *r)
 
 /* --- Queries --- */
 
-struct room reports_peer_room(struct reports *r, const char *name)
+struct room reports_peer_room(const struct reports *r, const char *name)
 {
-	const struct peer_report *p = find(r, wire_text_of(name));
+	const struct peer_report *p = reports_of_peer(r, wire_text_of(name));
 
 	return p ? p->room : (struct room){ ROOM_UNLIMITED, ROOM_UNLIMITED };
 }
 
-int64_t reports_peer_snapshot_room(struct reports *r, const char *name)
+struct peer_limits reports_peer_limits(const struct reports *r, struct wire_text name)
 {
-	const struct peer_report *p = find(r, wire_text_of(name));
+	const struct peer_report *p = reports_of_peer(r, name);
 
-	return p ? p->snapshot_room : 0;
+	return p ? p->limits : no_limits;
 }
 
-/* The peer may still have room for a short entry, such as a new leader's first.  So it gets one message per timeout. */
+/* The peer reports by itself when the long message fits.  A new leader may have another entry in its place. */
+static bool would_repeat_long_message(const struct reports *r, const struct peer_report *p)
+{
+	uint64_t bytes = MIN(p->limits.dropped_bytes, (uint64_t)WIRE_LINE_BYTES_MAX);
+
+	return p->sent_epoch == consensus_view(r->ctx.consensus)->epoch && r->ctx.env->now_ns < p->sent_ns + bytes * RESEND_NS_PER_BYTE;
+}
+
+/* A stalled peer may still have room for a short entry, such as a new leader's first.  So it gets one message per timeout. */
 bool reports_may_send_entries(struct reports *r, const char *peer)
 {
 	struct peer_report *p = r->count ? find(r, wire_text_of(peer)) : nullptr;
 
-	if (!p || p->room.log)
+	if (!p)
 		return true;
-	if (r->ctx.env->now_ns < p->probe_ns)
-		return false;
-	p->probe_ns = r->ctx.env->now_ns + r->ctx.env->options->election_max_ns;
+	if (!p->room.log) {
+		if (r->ctx.env->now_ns < p->probe_ns || would_repeat_long_message(r, p))
+			return false;
+		p->probe_ns = r->ctx.env->now_ns + r->ctx.env->options->election_max_ns;
+	}
+	p->sent_epoch = consensus_view(r->ctx.consensus)->epoch;
+	p->sent_ns = r->ctx.env->now_ns;
 	return true;
 }
 
@@ -145,10 +243,19 @@ bool reports_self_is_dispensable(const struct reports *r)
 	return r->dispensable_epoch && r->dispensable_epoch == view->epoch && *view->leader && !view->leads;
 }
 
+bool reports_peer_lacks_memory(const struct reports *r, struct wire_text name)
+{
+	uint64_t budget = reports_peer_limits(r, name).budget;
+
+	return budget && budget <= r->ctx.env->options->memory.bytes;
+}
+
 bool reports_leader_lacks_memory(const struct reports *r)
 {
-	for (const struct peer_report *p = r->peer; p < r->peer + r->count; p++)
-		if (!strcmp(p->name, consensus_view(r->ctx.consensus)->leader))
-			return p->memory_budget && p->memory_budget <= r->ctx.env->options->memory.bytes;
-	return false;
+	return reports_peer_lacks_memory(r, wire_text_of(consensus_view(r->ctx.consensus)->leader));
+}
+
+struct load_room reports_load_room(const struct reports *r)
+{
+	return reports_leader_lacks_memory(r) ? no_limits.load_room : memory_for_loading(r->capacity->memory);
 }

@@ -12,6 +12,9 @@
  * "dispensable":true to its messages to a node with little room, while a quorum without that node has room and commits.
  * Otherwise it adds `backlog`.  Such a node keeps its room for a snapshot, unless it is needed and the backlog fits.
  *
+ * A node whose memory is too small for some request reports its room however much that is.  It adds `limits`, because a long
+ * request needs many times its length.  So does a stalled node.  struct peer_limits has the fields.
+ *
  * Invariants: a report counts for at most REPORT_TIMEOUTS election timeouts.  A node never reports negative room.
  */
 #ifndef NODE_SPACE_REPORTS_H
@@ -21,15 +24,28 @@
 
 enum { REPORT_TIMEOUTS = 10 };
 
+/* An absent room is unlimited, and any other absent field is 0. */
+struct peer_limits {
+	uint64_t budget;
+	int64_t write_room;             /* the longest growing write for which the peer has the memory as a leader */
+	int64_t peak_room;              /* the largest peak of a write that it can store as a follower */
+	/* Of a stalled peer: */
+	struct load_room load_room;
+	uint64_t dropped_bytes;         /* the length of the message that it has dropped, if that is long */
+	uint64_t refused_snapshot;      /* the index of a snapshot that exceeds its memory */
+};
+
 struct peer_report {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct room room;
 	uint64_t memory_budget;         /* if memory, and not the disk, limits that room; else 0 */
 	int64_t snapshot_room;          /* the largest snapshot that a stalled peer can receive and keep; else 0 */
+	struct peer_limits limits;
 	bool dispensable;               /* this node leads a quorum that has room without the peer */
 	uint64_t backlog;               /* otherwise: the bytes that the peer has to log in order to catch up */
 	uint64_t reported_ns;
 	uint64_t probe_ns;              /* when a stalled peer is next sent entries */
+	uint64_t sent_epoch, sent_ns;   /* when it last got entries */
 };
 
 struct reports {
@@ -50,13 +66,18 @@ bool reports_receive(struct reports *, struct wire_text peer, const struct wire_
 void reports_forget_old(struct reports *);
 
 /* Unlimited for a peer without a report. */
-struct room reports_peer_room(struct reports *, const char *name);
-int64_t reports_peer_snapshot_room(struct reports *, const char *name);
+struct room reports_peer_room(const struct reports *, const char *name);
+struct peer_limits reports_peer_limits(const struct reports *, struct wire_text name);
+/* Returns nullptr for a peer without a report. */
+const struct peer_report *reports_of_peer(const struct reports *, struct wire_text name);
 /* False if a message with entries should be left out, because the peer is stalled. */
 bool reports_may_send_entries(struct reports *, const char *peer);
 /* True if the leader has room without this node, or if this node has no room to catch up with it. */
 bool reports_self_is_dispensable(const struct reports *);
-/* True if the leader has reported little room in a budget that is not larger than this node's. */
+/* True if the peer, or the leader, has reported little room in a budget that is not larger than this node's. */
+bool reports_peer_lacks_memory(const struct reports *, struct wire_text name);
 bool reports_leader_lacks_memory(const struct reports *);
+/* As memory_for_loading.  A leader with as small a budget holds that state itself, so the room is unlimited then. */
+struct load_room reports_load_room(const struct reports *);
 
 #endif

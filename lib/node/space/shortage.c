@@ -43,13 +43,5 @@ int64_t space_tolerated_growth(const struct space *s)
 
 int64_t space_follower_shortfall(const struct space *s)
 {
-	int64_t least = 0;
-
-	for (size_t i = 0; i < s->reports.count; i++) {
-		int64_t shortfall = disk_snapshot_bytes(&s->disk) - s->reports.peer[i].snapshot_room;
-
-		if (s->reports.peer[i].snapshot_room > 0 && shortfall > 0 && (!least || shortfall < least))
-			least = shortfall;
-	}
-	return least;
+	return followers_shortfall(s->followers);
 }

@@ -1,6 +1,7 @@
 /* snapshot_gate: see snapshot_gate.h. */
 #include "lib/node/space/snapshot_gate.h"
 #include "lib/base/err.h"
+#include "lib/node/keys/memory.h"
 
 #include <sys/param.h>
 
@@ -117,11 +118,14 @@ static bool is_too_large(const struct snapshot_gate *g, uint64_t received, size_
 
 static bool exceeds_memory(struct snapshot_gate *g, uint64_t bytes)
 {
-	if (memory_fits_snapshot(g->capacity->memory, bytes, store_snapshot_received_lines(storage_store(g->ctx.storage))))
+	uint64_t lines = store_snapshot_received_lines(storage_store(g->ctx.storage));
+	struct snapshot_status snapshot = apply_snapshot_status(g->ctx.apply);
+	struct memory_account *memory = g->capacity->memory;
+
+	if (memory_fits_snapshot(memory, bytes, lines) &&
+	    memory_lines_fit(memory, kv_memory_of_snapshot(bytes, lines), snapshot.offered_longest, reports_load_room(g->reports)))
 		return false;
-	/* A node with plenty of room has not read the index.  It learns that from the one retry. */
-	if (!g->offered_index)
-		g->offered_index = UINT64_MAX;
+	g->offered_index = snapshot.offered_index;
 	stall_note_too_large(g->capacity->stall, g->offered_index);
 	g->ctx.env->counters->memory.is_scarcer = true;
 	return true;

@@ -20,7 +20,7 @@ struct space *space_new(const struct node_env *env, struct storage *storage, con
 	s->demand = demand_new(&s->capacity, &s->reports);
 	s->admit = admit_new(&s->capacity, s->quorum, s->clients, s->demand);
 	s->gate = snapshot_gate_new(&s->capacity, &s->reports);
-	s->followers = followers_new(&s->disk, &s->reports);
+	s->followers = followers_new(&s->capacity, &s->reports);
 	s->register_pass = register_pass_new(&s->capacity);
 	s->compaction = compaction_new(&s->capacity, s->admit, s->gate, s->followers, s->register_pass);
 	return s;
@@ -67,9 +67,13 @@ static void review_stall(struct space *s)
 	struct stall *stall = &s->stall;
 
 	stall_note_progress(stall, apply_index(s->ctx.apply), consensus_view(s->ctx.consensus)->leads);
-	if (stall->dropping && verdict_entries_fit(&s->capacity, &s->reports, stall->dropped_bytes) &&
-	    !demand_follower_avoids_peak(s->demand, stall->dropped_peak))
-		stall_set_dropping(stall, false);
+	if (!stall->dropping)
+		return;
+	/* A leader has all the entries that it needs.  Once the log has advanced, the long message may not be the next one. */
+	if (consensus_view(s->ctx.consensus)->leads || storage_last_index(s->ctx.storage) != stall->dropped_index)
+		stall_forget_long_message(stall);
+	stall_set_dropping(stall, !verdict_entries_fit(&s->capacity, &s->reports, stall->dropped.bytes),
+			   demand_follower_avoids_peak(s->demand, stall->dropped));
 }
 
 void space_turn(struct space *s)
@@ -83,7 +87,8 @@ void space_turn(struct space *s)
 	review_stall(s);
 	capacity_update_low(&s->capacity, is_exhausted);
 	quorum_note_commit(s->quorum);
-	quorum_update(s->quorum, disk_needed_room(&s->disk, (struct space_write){ .grows = true }));
+	quorum_update(s->quorum);
+	quorum_hand_over(s->quorum, (struct space_write){ .grows = true });
 	clients_update(s->clients);
 	followers_help_stalled(s->followers);
 	if (waited)
@@ -140,9 +145,19 @@ enum space_verdict space_claim(struct space *s, struct space_batch batch, struct
 	return admit_claim(s->admit, batch, body);
 }
 
-bool space_request_fits(struct space *s, struct wire_text body)
+enum space_verdict space_admit_peak(struct space *s, struct space_batch batch, struct wire_text body, bool is_write)
 {
-	return demand_request_fits(s->demand, body);
+	return body.len < LONG_REQUEST_BYTES ? SPACE_ACCEPT : admit_peak(s->admit, batch, body, is_write);
+}
+
+enum space_verdict space_admit_oversized(struct space *s, size_t len)
+{
+	return admit_oversized(s->admit, len);
+}
+
+bool space_is_unfit_to_lead(const struct space *s)
+{
+	return quorum_has_better_leader(s->quorum);
 }
 
 bool space_is_freeing(const struct space *s)

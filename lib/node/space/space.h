@@ -71,8 +71,14 @@ bool space_has_added(const struct space *, uint64_t client);
 void space_note_growth(struct space *, uint64_t client, int64_t bytes);
 /* Call after space_admit has accepted a write.  Claims the memory of its stored reply and of its timers. */
 enum space_verdict space_claim(struct space *, struct space_batch, struct wire_text body);
-/* False if this node lacks the memory to handle a request of any kind.  The second function appends the error's text and a NUL. */
-bool space_request_fits(struct space *, struct wire_text body);
+/*
+ * Decides whether the memory suffices for the peak of a request of any kind.  A write at a leader also needs that memory on a quorum,
+ * and only such a write can get SPACE_WAIT.
+ */
+enum space_verdict space_admit_peak(struct space *, struct space_batch, struct wire_text body, bool is_write);
+/* For a request that was too long to be received.  SPACE_WAIT: the leadership is moving, so that the request can go to another node. */
+enum space_verdict space_admit_oversized(struct space *, size_t len);
+/* Appends the text of the error after SPACE_REFUSE from either function, and a NUL byte. */
 void space_put_request_refusal(const struct space *, struct buf *text);
 /* False if the write would not fit even if the state were smaller by `freed` bytes of a snapshot. */
 bool space_could_admit(const struct space *, struct space_write, int64_t freed);
@@ -102,6 +108,8 @@ bool space_take_register_move(struct space *);
 
 /* True if a message of the protocol has to be dropped, because its content cannot be stored. */
 bool space_must_drop(struct space *, const struct wire_line *);
+/* A message of the protocol was too long to be received. */
+void space_note_oversized(struct space *, struct wire_text sender, size_t len, bool has_entries);
 bool space_is_stalled(const struct space *);
 /* Adds this node's room to a message, unless it has plenty. */
 void space_put_room(struct space *, const char *peer, struct buf *message);
@@ -111,6 +119,8 @@ void space_note_room(struct space *, struct wire_text peer, const struct wire_va
 bool space_has_reports(const struct space *);
 /* False if a message with entries should be left out, because the peer has no room for them. */
 bool space_may_send_entries(struct space *, const char *peer);
+/* The same for the chunks of the newest snapshot. */
+bool space_may_send_snapshot(const struct space *, const char *peer);
 
 /* --- Snapshots --- */
 
@@ -142,6 +152,8 @@ bool space_is_low(struct space *);
  * the leadership is about to move to a node with room, or the member that completes a quorum with room is only briefly silent.
  */
 bool space_lack_is_of_minority(struct space *, struct space_write);
+/* True if this node has recently given up the leadership for a write that it lacked the room for, and would have to again. */
+bool space_is_unfit_to_lead(const struct space *);
 /* The state may grow by this much on a low node before it endangers the next snapshot. */
 int64_t space_tolerated_growth(const struct space *);
 /* The fewest bytes by which the state must shrink for its snapshot to fit a stalled follower.  0: no follower needs that. */

@@ -3,17 +3,30 @@
 
 #include <sys/param.h>
 
-/* The messages after a dropped one may be smaller, but the log advances only with that one. */
-void stall_note_entries(struct stall *s, uint64_t last_index, size_t bytes, int64_t peak)
+/* The messages after a dropped one may be smaller, but the log advances only with that one.  A new leader may lack it. */
+void stall_note_entries(struct stall *s, uint64_t last_index, uint64_t epoch, struct entries_cost cost)
 {
-	s->dropped_bytes = last_index == s->dropped_index ? MAX(s->dropped_bytes, bytes) : bytes;
-	s->dropped_peak = last_index == s->dropped_index ? MAX(s->dropped_peak, peak) : peak;
+	if (last_index != s->dropped_index || epoch != s->dropped_epoch)
+		s->dropped = (struct entries_cost){};
+	if (cost.len >= s->dropped.len)
+		s->dropped.is_judged = cost.is_judged;
+	s->dropped.len = MAX(s->dropped.len, cost.len);
+	s->dropped.bytes = MAX(s->dropped.bytes, cost.bytes);
+	s->dropped.peak = MAX(s->dropped.peak, cost.peak);
 	s->dropped_index = last_index;
+	s->dropped_epoch = epoch;
 }
 
-void stall_set_dropping(struct stall *s, bool dropping)
+void stall_set_dropping(struct stall *s, bool lacks_room, bool avoids_peak)
 {
-	s->dropping = dropping;
+	s->dropping = lacks_room || avoids_peak;
+	s->avoids_peak = avoids_peak;
+}
+
+void stall_forget_long_message(struct stall *s)
+{
+	if (stall_is_at_long_message(s))
+		s->dropped = (struct entries_cost){};
 }
 
 void stall_note_too_large(struct stall *s, uint64_t index)
@@ -30,8 +43,7 @@ void stall_note_snapshot(struct stall *s, uint64_t index, bool complete, uint64_
 	if (!complete)
 		return;
 	/* The entries that did not fit may be part of the new state. */
-	s->dropped_bytes = 0;
-	s->dropped_peak = 0;
+	s->dropped = (struct entries_cost){};
 }
 
 void stall_note_progress(struct stall *s, uint64_t applied, bool leads)

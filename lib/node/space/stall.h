@@ -8,11 +8,19 @@
 
 #include "lib/node/space/context.h"
 
+/* A peer's message with entries. */
+struct entries_cost {
+	size_t len;
+	size_t bytes;                   /* of its records */
+	int64_t peak;
+	bool is_judged;                 /* its sender has as little memory as this node, and holds the entries */
+};
+
 struct stall {
 	bool dropping;                  /* the node has dropped entries, and has not accepted any since */
-	size_t dropped_bytes;           /* the room that the largest message has needed since the log reached this index */
-	int64_t dropped_peak;           /* the same for its peak */
-	uint64_t dropped_index;
+	bool avoids_peak;               /* because the memory is too small for their peak */
+	struct entries_cost dropped;    /* the most that a message has needed since the log reached this index, in this epoch */
+	uint64_t dropped_index, dropped_epoch;
 	bool lacks_snapshot;            /* the node has abandoned a snapshot that a peer was sending */
 	uint64_t lacks_since;           /* the applied index at that time */
 	uint64_t too_large_index;       /* that snapshot would exceed the memory, so a retry is useless; else 0 */
@@ -23,9 +31,15 @@ static inline bool stall_is_active(const struct stall *s)
 	return s->dropping || s->lacks_snapshot;
 }
 
+static inline bool stall_is_at_long_message(const struct stall *s)
+{
+	return s->dropping && s->dropped.len >= LONG_MESSAGE_BYTES;
+}
+
 /* A message with entries has arrived while the log ends at this index. */
-void stall_note_entries(struct stall *, uint64_t last_index, size_t bytes, int64_t peak);
-void stall_set_dropping(struct stall *, bool dropping);
+void stall_note_entries(struct stall *, uint64_t last_index, uint64_t epoch, struct entries_cost);
+void stall_set_dropping(struct stall *, bool lacks_room, bool avoids_peak);
+void stall_forget_long_message(struct stall *);
 /* The peer's snapshot with this index exceeds the memory. */
 void stall_note_too_large(struct stall *, uint64_t index);
 /* The peer's snapshot with this index was completed or abandoned. */

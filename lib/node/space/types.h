@@ -13,13 +13,14 @@ struct space_write {
 	bool grows;                     /* it can make the state larger */
 	uint64_t client;
 	int64_t leaves;                 /* the room that must remain for other clients; it then cannot use the margin either */
+	int64_t peak;                   /* of a long request, if that is being judged; else 0 */
 };
 
 /* Of two verdicts, the larger one holds. */
 enum space_verdict { SPACE_ACCEPT, SPACE_WAIT, SPACE_REFUSE };
 
 /* The fields that a peer adds to its messages: see reports.h. */
-#define SPACE_FIELD_NAMES "state_room", "log_room", "memory_budget", "snapshot_room", "backlog", "dispensable"
-enum { SPACE_FIELDS = 6 };
+#define SPACE_FIELD_NAMES "state_room", "log_room", "memory_budget", "snapshot_room", "limits", "backlog", "dispensable"
+enum { SPACE_FIELDS = 7 };
 
 #endif

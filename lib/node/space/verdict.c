@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <sys/param.h>
 
+enum { USUAL_WRITE_BYTES = 256 << 10 };
+
 /* --- Writes --- */
 
 /* The entries in flight may be those of the same client, which then has to leave that much more. */
@@ -34,6 +36,11 @@ enum space_verdict verdict_of_node(const struct capacity *c, struct space_batch 
 	return MAX(disk, memory);
 }
 
+static enum space_verdict wait_for_entries_in_flight(const struct capacity *c, struct space_batch batch)
+{
+	return batch.count || apply_index(c->ctx.apply) < storage_last_index(c->ctx.storage) ? SPACE_WAIT : SPACE_ACCEPT;
+}
+
 /* A report may or may not include the entries in flight, so a write waits for those rather than being refused. */
 enum space_verdict verdict_of_quorum(const struct capacity *c, const struct quorum *q, struct space_batch batch, struct space_write w)
 {
@@ -43,8 +50,20 @@ enum space_verdict verdict_of_quorum(const struct capacity *c, const struct quor
 	if (room.state < needed.state || room.log < needed.log)
 		return SPACE_REFUSE;
 	if ((w.grows && room.state - 2 * unapplied < needed.state) || room.log - unapplied < needed.log)
-		return batch.count || apply_index(c->ctx.apply) < storage_last_index(c->ctx.storage) ? SPACE_WAIT : SPACE_ACCEPT;
+		return wait_for_entries_in_flight(c, batch);
 	return SPACE_ACCEPT;
+}
+
+/* An entry that no quorum can store would block the log.  Every follower stores a message of the usual size. */
+enum space_verdict verdict_of_peers_memory(const struct capacity *c, const struct quorum *q, struct space_batch batch, struct space_write w)
+{
+	int64_t room = quorum_peak_room(q);
+
+	if (!w.peak || (w.len <= USUAL_WRITE_BYTES && w.peak <= SMALL_PEAK_BYTES))
+		return SPACE_ACCEPT;
+	if (w.peak > room)
+		return SPACE_REFUSE;
+	return w.peak > room - capacity_in_flight(c, batch) ? wait_for_entries_in_flight(c, batch) : SPACE_ACCEPT;
 }
 
 /* These conditions use the same measurement as the verdict, so no change of the disk or of the memory can falsify them. */

@@ -17,6 +17,8 @@ enum space_verdict verdict_of_disk(const struct capacity *, struct space_batch, 
 enum space_verdict verdict_of_node(const struct capacity *, struct space_batch, struct space_write);
 enum space_verdict verdict_of_quorum(const struct capacity *, const struct quorum *, struct space_batch, struct space_write);
 enum space_verdict verdict_of_write(const struct capacity *, const struct quorum *, struct space_batch, struct space_write);
+/* By the memory that a quorum has for the write's peak. */
+enum space_verdict verdict_of_peers_memory(const struct capacity *, const struct quorum *, struct space_batch, struct space_write);
 
 /* The headroom that a follower needs for that many bytes of entries, and whether it may store them. */
 int64_t verdict_entries_cost(const struct capacity *, const struct reports *, size_t bytes);

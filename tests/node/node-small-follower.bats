@@ -1,0 +1,95 @@
+#!/usr/bin/env bats
+# A follower whose memory budget is too small for a value.  NODE names the tool that the nodes are.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
+# inputs: $NODE paxos-node netfault
+
+load ../lib/setup
+load unequal.bash
+
+: "${NODE:=raft-node}"
+
+# n1 leads, and n3 has the small budget.
+begin() {
+	text "$@" >value
+	send 1000 n1 '"type":"transfer","to":"n1"'
+}
+
+# The value is in the store at 5 s, and is deleted at 9 s.  The options are those of all nodes.
+assert_stall_and_recovery() {
+	send 5000 n1 '"type":"write","key":"small","value":1'
+	send 6000 n3 '"type":"status"'
+	send 8900 n3 '"type":"status"'
+	send 9000 n1 '"type":"delete","key":"large"'
+	send 14000 n3 '"type":"status"'
+	run_nodes 15s "1G $*" "1G $*" "8M $*"
+	assert_reply 5000 .type write_ok
+	assert_reply 6000 .memory_low true
+	assert [ $(($(reply 8900 .counters.bytes_in) - $(reply 6000 .counters.bytes_in))) -lt 50000 ]
+	assert_reply 14000 '[.memory_low, .keys]' '[false,1]'
+	grep -q "'n3' is low on memory: its budget is 8 MiB, set by --memory; delete keys or raise the limit; it has stopped following" log
+	grep -q "'n3' has enough memory again" log
+}
+
+@test "a follower stalls at an entry that it cannot receive, also after a restart, and recovers when the key is deleted" {
+	begin 11000000
+	put_value 2000 n1
+	send 2001 n1 '"type":"write","key":"small","value":0'
+	fault 3000 restart n3
+	assert_stall_and_recovery
+}
+
+@test "a volatile follower stalls at a transaction that it can receive but not store" {
+	begin 2000000 '\"'
+	send 2000 n1 '"type":"txn","txn":[["w","large","@"]],"session":"s","seq":1'
+	send 2001 n1 '"type":"write","key":"small","value":0'
+	assert_stall_and_recovery --volatile
+}
+
+@test "a follower refuses a snapshot whose longest line it could not load, and gets a new one when the key is deleted" {
+	begin 3000000
+	fault 1700 crash n3
+	put_value 2000 n1
+	send 2500 n1 '"type":"snapshot"'
+	send 2600 n1 '"type":"write","key":"small","value":0'
+	send 3000 n1 '"type":"snapshot"'
+	fault 3500 restart n3
+	assert_stall_and_recovery
+}
+
+@test "a follower refuses a request or a reply that it cannot pass on, wherever the msg_id is" {
+	begin 5000000
+	put_value 2000 n3
+	printf '{"at":2100000000,"src":"c","dest":"n3","body":{"type":"write","key":1,"value":%s,"msg_id":2100}}\n' \
+		"[{\"msg_id\":1},\"$(<value)\",{\"msg_id\":2}]" >>requests
+	put_value 2200 n1
+	send 3000 n3 '"type":"read","key":"large"'
+	send 3500 n3 '"type":"txn","txn":[["get","large"]],"session":"s","seq":1'
+	send 4000 n3 '"type":"write","key":"small","value":1'
+	run_nodes 5s 1G 1G 8M
+	for id in 2000 2100 3000; do
+		assert_reply $id '[.code, .reason]' '[11,"memory_full"]'
+	done
+	assert_reply 3500 '[.code, .reason]' '[0,"memory_full"]'
+	assert_reply 4000 .type write_ok
+}
+
+@test "a leader refuses a value that no quorum could store, and continues" {
+	begin 3000000
+	put_value 2000 n1
+	send 2500 n1 '"type":"write","key":"small","value":1'
+	run_nodes 3s 1G 8M 8M
+	assert_regex "$(reply 2000 .text)" "^out of memory: no room for a request of this size on 'n[23]', 'n[23]'; the budget is 8 MiB; "
+	assert_reply 2500 .type write_ok
+}
+
+@test "an acceptor drops a register's value that it has no memory for, and the others serve the register" {
+	NODE=paxos-node
+	begin 2000000
+	send 2000 n1 '"type":"change","instance":"r","from":null,"to":"@"'
+	send 3000 n2 '"type":"change","instance":"r"'
+	send 4000 n3 '"type":"status"'
+	run_nodes 5s 1G 1G 8M
+	assert_reply 3000 .value 2000000
+	assert_reply 4000 .memory_low true
+	grep -q "'n3' is low on memory: .* it has dropped a register's value" log
+}
