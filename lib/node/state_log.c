@@ -170,10 +170,14 @@ static void log_step_down(struct node *n, const struct stepped *s)
 	} else if (s->cause == EVENT_TICK) {
 		buf_printf(b, "no quorum has replied for %.1f s", SECONDS(n->env.options->election_max_ns));
 		watch_quorum(n, n->env.now_ns - n->env.options->election_max_ns);
+	} else if (s->cause == EVENT_RESIGN && view(n)->draining) {
+		buf_puts(b, "its links are too slow to deliver the waiting writes to a successor");
 	} else if (s->cause == EVENT_RESIGN) {
 		buf_printf(b, "the round trip to a quorum exceeds %.1f s", SECONDS(n->env.options->election_max_ns));
 	} else if (view(n)->transferring && apply_is_outvoted(n->apply)) {
 		buf_puts(b, "leadership was transferred because this node is outvoted");
+	} else if (view(n)->transferring && consensus_is_slow(n->consensus, n->env.id)) {
+		buf_puts(b, "leadership was transferred to a node with faster links");
 	} else if (requests_transfers_for_priority(n->requests)) {
 		buf_puts(b, "leadership was transferred to a node with a higher priority");
 	} else if (view(n)->transferring) {

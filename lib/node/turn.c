@@ -101,6 +101,7 @@ static void serve(struct node *node, bool input_waits)
 	consensus_watch_held_writes(node->consensus, writes_held_since_ns(node));
 	consensus_watch_founding(node->consensus);
 	consensus_watch_versions(node->consensus);
+	consensus_watch_transfer(node->consensus);
 	tick(node, input_waits);
 	propose(node);
 	flush_before_applying(node);

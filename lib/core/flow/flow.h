@@ -17,7 +17,7 @@
  * Invariants:
  * - A delivered message is exactly a message that was queued.  It may be delivered twice if the receiver restarts.
  * - A fragment is sent again only if a later one was acknowledged.  Silence alone repeats no data.
- * - Below FLOW_UNMEASURED_RATE, short messages cause no probe.
+ * - Below FLOW_UNMEASURED_RATE, short messages cause no probe, unless the caller requests one.
  * - No limit is shared between trusted peers, so the data of a slow or dead peer never displaces that of another.
  * - A receiver holds at most `partial_bytes`, and so do all untrusted receivers together.  A message beyond that is lost.
  * - All receivers together also keep to `memory_bytes`.  They report the start of a message for which that is too little.
@@ -123,6 +123,11 @@ uint64_t flow_sender_deadline(const struct flow_sender *);
 unsigned flow_sender_ack(struct flow_sender *, const struct flow_ack *, uint64_t now_ns);
 /* The peer may have restarted, and would then discard a whole window.  Makes the window as small as that of a new link. */
 void flow_sender_slow_start(struct flow_sender *);
+/* Sends a probe after the short messages so far, whatever their rate.  The second does so unless a fragment is in flight. */
+void flow_sender_measure(struct flow_sender *);
+void flow_sender_measure_if_idle(struct flow_sender *);
+/* Data has arrived from the peer, so its acknowledgments may wait in a queue. */
+void flow_sender_note_reverse_data(struct flow_sender *, uint64_t now_ns);
 void flow_sender_open_gate(struct flow_sender *, uint64_t gate);
 /* Drops the messages of a lane that are not sent completely, and forgets the labels of the others. */
 void flow_sender_cancel(struct flow_sender *, unsigned lane);
@@ -141,6 +146,12 @@ size_t flow_sender_bytes(const struct flow_sender *, unsigned lane);
 bool flow_sender_wants_more(const struct flow_sender *, unsigned lane);
 /* When a fragment of the lane was last acknowledged, or a message left its queue.  0: never. */
 uint64_t flow_sender_progress_ns(const struct flow_sender *, unsigned lane);
+
+struct flow_load {
+	uint64_t delivered, rate;       /* of all lanes: the acknowledged bytes, in total and per second recently */
+	size_t unsent, largest;         /* of one lane: the bytes that wait for the window, and the most of them in one message */
+};
+struct flow_load flow_sender_load(const struct flow_sender *, unsigned lane, uint64_t now_ns);
 
 /* --- The receiver --- */
 

@@ -1,5 +1,6 @@
 /* sender: decides what goes to one peer next, and when.  lane.c holds the messages, and stream.c their fragments. */
 #include "lib/core/flow/lane.h"
+#include "lib/core/flow/meter.h"
 #include "lib/core/flow/stream.h"
 
 #include <assert.h>
@@ -15,12 +16,14 @@ struct flow_sender {
 	struct flow *flow;
 	struct flow_lane lane[FLOW_LANES];
 	struct flow_stream stream;
+	struct flow_meter meter;
 	uint64_t gate;
 
 	uint64_t now_ns;                /* of the last pass_time */
 	uint64_t served;                /* by the lane that went last */
 	uint64_t pace_ns;               /* nothing leaves a lane before this time */
 	uint64_t deadline_ns;
+	bool wants_probe;
 	struct flow_copy *returned;     /* the whole message of the last output */
 };
 
@@ -93,6 +96,8 @@ static bool needs_probe(const struct flow_sender *s)
 {
 	const struct flow_window *window = &s->stream.window;
 
+	if (s->wants_probe)
+		return true;
 	return s->stream.short_bytes >= (flow_stream_span(&s->stream) ? flow_window_probe_bytes(window) : window->size / 2);
 }
 
@@ -137,6 +142,7 @@ bool flow_sender_offer(struct flow_sender *s, const struct flow_message *m, uint
 unsigned flow_sender_ack(struct flow_sender *s, const struct flow_ack *ack, uint64_t now_ns)
 {
 	struct flow_stream *stream = &s->stream;
+	uint64_t delivered = stream->delivered;
 	unsigned lanes;
 
 	if (ack->stream != stream->id || ack->next > stream->next)
@@ -150,6 +156,7 @@ unsigned flow_sender_ack(struct flow_sender *s, const struct flow_ack *ack, uint
 	}
 	stream->receiver = ack->receiver;
 	lanes = flow_stream_ack(stream, ack, now_ns);
+	flow_meter_add(&s->meter, stream->delivered - delivered, now_ns);
 	/* The interval may come from a round trip that included a pause of the peer. */
 	s->pace_ns = MIN(s->pace_ns, now_ns + stream->window.last_ns);
 	for (unsigned i = 0; i < FLOW_LANES; i++) {
@@ -163,6 +170,22 @@ unsigned flow_sender_ack(struct flow_sender *s, const struct flow_ack *ack, uint
 void flow_sender_slow_start(struct flow_sender *s)
 {
 	flow_window_slow_start(&s->stream.window);
+}
+
+void flow_sender_measure(struct flow_sender *s)
+{
+	s->wants_probe = s->stream.short_bytes;
+}
+
+void flow_sender_measure_if_idle(struct flow_sender *s)
+{
+	if (!flow_stream_span(&s->stream))
+		flow_sender_measure(s);
+}
+
+void flow_sender_note_reverse_data(struct flow_sender *s, uint64_t now_ns)
+{
+	s->stream.window.reverse_ns = now_ns;
 }
 
 void flow_sender_open_gate(struct flow_sender *s, uint64_t gate)
@@ -234,6 +257,7 @@ static void output_fragment(struct flow_sender *s, struct flow_fragment fragment
 {
 	bool backlogged = fragment.len || has_waiting(s) || s->stream.in_flight > s->stream.window.size / 2;
 
+	s->wants_probe = false;
 	flow_stream_send(&s->stream, &fragment, backlogged, now_ns);
 	*out = (struct flow_output){ FLOW_FRAGMENT, fragment };
 }
@@ -357,4 +381,13 @@ bool flow_sender_wants_more(const struct flow_sender *s, unsigned lane)
 uint64_t flow_sender_progress_ns(const struct flow_sender *s, unsigned lane)
 {
 	return s->lane[lane].progress_ns;
+}
+
+struct flow_load flow_sender_load(const struct flow_sender *s, unsigned lane, uint64_t now_ns)
+{
+	struct flow_load load = { .delivered = s->meter.total, .rate = flow_meter_rate(&s->meter, now_ns), .unsent = s->lane[lane].unsent };
+
+	for (const struct flow_copy *m = s->lane[lane].waiting.head; m; m = m->next)
+		load.largest = MAX(load.largest, m->len - m->sent);
+	return load;
 }

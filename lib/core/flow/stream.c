@@ -206,6 +206,7 @@ unsigned flow_stream_ack(struct flow_stream *s, const struct flow_ack *ack, uint
 			mark_lost(s, slot_of(s, s->first));
 		return 0;
 	}
+	s->delivered += c.sample.bytes;
 	s->silent_ns = now_ns;
 	s->probes = 0;
 	s->acked_order = MAX(s->acked_order, c.order);

@@ -27,6 +27,7 @@ struct flow_stream {
 	struct flow_slot *slot;         /* a ring, indexed by seq */
 	size_t room, lost;
 	size_t in_flight;               /* bytes, up to the last fragment */
+	uint64_t delivered;             /* bytes, as counted in `in_flight` */
 	size_t short_bytes;             /* of the whole messages after it */
 	uint64_t short_ns;              /* when the first of those was sent */
 	uint64_t order, acked_order;    /* of the last transmission, and of the last one that has arrived */

@@ -9,6 +9,7 @@ static const uint64_t QUEUE_NS = 10 * MS;       /* that a heartbeat waits in the
 static const uint64_t FRAGMENT_NS = 4 * MS;     /* that one fragment occupies the link */
 static const uint64_t LOCAL_NS = 8 * MS, LOCAL_QUEUE_NS = 50 * MS;
 static const uint64_t JITTER_NS = 50 * MS;      /* with the base: the most that jitter adds to the queue */
+static const uint64_t REVERSE_QUEUE_NS = 100 * MS;      /* the most that the peer's queue adds to the base */
 static const uint64_t PERIOD_NS = 100 * MS;
 static const uint64_t IDLE_NS = 1000 * MS;      /* halves the ceiling */
 static const uint64_t DRAIN_NS = 1000 * MS;
@@ -122,6 +123,11 @@ size_t flow_window_probe_bytes(const struct flow_window *w)
 	return is_short(w) || !flow_window_has_rate(w) ? w->size / 4 : MIN(w->size / 4, 2 * w->fragment_bytes);
 }
 
+static bool has_reverse_queue(const struct flow_window *w, uint64_t now_ns)
+{
+	return w->reverse_ns && now_ns - w->reverse_ns < w->mean_ns + PERIOD_NS;
+}
+
 bool flow_window_must_drain(const struct flow_window *w, uint64_t now_ns)
 {
 	return w->mean_ns > w->base_ns + QUEUE_NS / 2 && now_ns - w->base_at_ns > MAX(DRAIN_NS, DRAIN_ROUND_TRIPS * w->base_ns) &&
@@ -145,18 +151,19 @@ static void add_jitter(struct flow_window *w, const struct flow_sample *sample)
 		w->jitter_ns = (15 * w->jitter_ns + 2 * (uint64_t)MAX(rise_ns, 0)) / 16;
 }
 
-static void add_round_trip(struct flow_window *w, const struct flow_sample *sample)
+static void add_round_trip(struct flow_window *w, const struct flow_sample *sample, uint64_t now_ns)
 {
 	uint64_t ns = sample->round_trip_ns;
 
 	if (!w->timed)
 		w->last_ns = w->mean_ns = w->least_ns = ns;
 	if (!w->timed || sample->unloaded_bytes) {
-		w->base_ns = ns;
+		w->base_ns = has_reverse_queue(w, now_ns) ? MIN(ns, w->least_ns + REVERSE_QUEUE_NS) : ns;
 		w->peak = 0;
 	} else {
 		w->base_ns = MIN(w->base_ns, ns);
-		add_jitter(w, sample);
+		if (!has_reverse_queue(w, now_ns))
+			add_jitter(w, sample);
 	}
 	w->timed = true;
 	w->last_ns = ns;
@@ -203,7 +210,7 @@ static void add_to_period(struct flow_window *w, size_t bytes, uint64_t now_ns)
 void flow_window_sample(struct flow_window *w, const struct flow_sample *sample, uint64_t now_ns)
 {
 	if (sample->has_round_trip)
-		add_round_trip(w, sample);
+		add_round_trip(w, sample, now_ns);
 	if (sample->has_round_trip && sample->round_trip_ns <= w->base_ns + w->jitter_ns)
 		w->empty_ns = now_ns;
 	/* The short messages before a probe may have arrived long ago, unless the probe itself had to wait. */

@@ -7,6 +7,9 @@
  *
  *     window = rate * (base + a short queue) + about two fragments
  *
+ * While the peer sends data too, the acknowledgments wait in its queue.  That delay is not jitter, and raises the base only up to
+ * a limit.  Each side would otherwise enlarge its window by the other side's queue, again and again.
+ *
  * A shaper can pass a burst much faster than its rate.  So the window also stays below a ceiling, which grows only
  * with delivered bytes, and falls back while the link is idle.
  */
@@ -24,6 +27,7 @@ struct flow_window {
 	double bytes, busy_ns;          /* their quotient is the rate; older samples fade */
 	double peak;                    /* the highest rate since the base was last measured */
 	uint64_t ack_ns, empty_ns;      /* of the last sample, and of the last one that shows no queue */
+	uint64_t reverse_ns;            /* when data last arrived from the peer, or 0 */
 	size_t ceiling;
 	uint64_t used_ns;               /* when the ceiling last grew or fell */
 	size_t period_bytes[2];         /* delivered in the current period, and in the one before */

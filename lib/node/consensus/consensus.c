@@ -53,6 +53,7 @@ bool consensus_can_forward(const struct consensus *c)
 const struct outcome *consensus_step(struct consensus *c, const struct event *event)
 {
 	struct outcome *outcome = &c->outcome;
+	bool was_transferring = c->view.transferring;
 
 	assert(c->started);
 	assert(!c->stepping);
@@ -79,6 +80,8 @@ const struct outcome *consensus_step(struct consensus *c, const struct event *ev
 	} else if (event->kind == EVENT_TRANSFER) {
 		c->view.transferring = c->view.leads;
 	}
+	if (was_transferring && !c->view.transferring && c->view.leads)
+		drain_note_failure(c);
 	return outcome;
 }
 
@@ -139,6 +142,7 @@ void consensus_stepped(struct consensus *c, const struct stepped *step)
 	}
 	view->leads = step->leads;
 	view->transferring &= step->leads && !step->transfer_failed;
+	view->draining &= step->leads;
 	view->leader = step->leader;
 	view->epoch = step->epoch;
 	view->tick_ns = earlier(step->deadline_ns, commit_record_deadline(c));

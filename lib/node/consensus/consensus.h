@@ -40,6 +40,9 @@ struct consensus_view {
 
 	bool leads;
 	bool transferring;              /* this node leads, and is transferring the leadership */
+	bool draining;                  /* it leads, and holds writes back until the target of a transfer has caught up: see drain.h */
+	bool has_slow_peers;            /* see successor.h */
+	uint64_t gave_way_ns;           /* when it last started to give up the leadership because of its links, or 0 */
 	uint64_t led_epoch;             /* the last epoch in which this process led, or 0 */
 	uint64_t inherited;             /* its last index when it won that epoch, which covers all earlier commits */
 	uint64_t backlogged_ns;         /* when it last had unread input at a heartbeat */
@@ -83,6 +86,12 @@ static inline bool view_is_founding(const struct consensus_view *view)
 static inline bool view_can_propose(const struct consensus_view *view)
 {
 	return view->leads && !view_is_founding(view) && !view->transferring;
+}
+
+/* True in every phase of a transfer of the leadership. */
+static inline bool view_hands_over(const struct consensus_view *view)
+{
+	return view->transferring || view->draining;
 }
 
 /* For the hook `stepped`: true if this node becomes the leader of a new epoch in that step. */
@@ -142,8 +151,21 @@ static inline bool consensus_transfer(struct consensus *consensus, const char *n
 	return !consensus_try_transfer(consensus, name)->refused;
 }
 
+/* As a leader whose links are too slow: the first starts a transfer, or returns false, and the second steps down immediately. */
+bool consensus_give_way(struct consensus *, const char *name);
+void consensus_resign(struct consensus *);
+/* True if this node or a peer has recently done so: see successor.h. */
+bool consensus_is_slow(const struct consensus *, const char *name);
+void consensus_note_slow(struct consensus *, struct wire_text peer, bool is_slow);
+/* True if the other voters could elect a leader without this node. */
+bool consensus_is_replaceable(const struct consensus *);
+/* At a leader: true if the member at this position is another voter, and has replied within an election timeout. */
+bool consensus_voter_replies(const struct consensus *, const struct standing *, uint32_t position);
+
 /* --- Each turn --- */
 
+/* Continues a transfer whose target is catching up. */
+void consensus_watch_transfer(struct consensus *);
 /* Notifies the peers while a vote waits for the disk, and transfers the leadership if the disk hangs. */
 void consensus_watch_disk(struct consensus *);
 /* Transfers the leadership if only this disk delays writes.  They wait for an operation that started then; UINT64_MAX: for none. */

@@ -4,10 +4,12 @@
 
 #include "lib/node/consensus/commit_record.h"
 #include "lib/node/consensus/consensus.h"
+#include "lib/node/consensus/drain.h"
 #include "lib/node/consensus/founding.h"
 #include "lib/node/consensus/identity.h"
 #include "lib/node/consensus/initial_members.h"
 #include "lib/node/consensus/lineage.h"
+#include "lib/node/consensus/successor.h"
 #include "lib/node/consensus/timers.h"
 #include "lib/node/consensus/upgrade.h"
 #include "lib/node/consensus/versions.h"
@@ -37,6 +39,8 @@ struct consensus {
 	struct upgrade upgrade;
 	struct versions versions;
 	struct timers timers;
+	struct successor successor;
+	struct drain drain;
 	struct lineage lineage;
 	struct commit_record commit_record;
 };

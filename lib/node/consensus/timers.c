@@ -15,7 +15,7 @@
  * transfers earlier only if it has to hold new writes back, although a quorum has stored all entries.  If all disks are slow,
  * the quorum is still busy then, and the leader stays.
  *
- * An outvoted node lets the others start an election first.  It must still be electable, because its log may be the longest.
+ * An outvoted or slow node (successor.h) lets the others start an election first.  It must still be electable, because its log may be the longest.
  *
  * None of this affects safety: it only delays ticks.
  */
@@ -25,7 +25,12 @@
 
 #include <stdio.h>
 
-enum { NOTICES_PER_TIMEOUT = 4, IGNORED_TIMEOUTS = 3, EXCUSED_TIMEOUTS = 3, HELD_TIMEOUTS = 4, OUTVOTED_TIMEOUTS = 3 };
+enum { NOTICES_PER_TIMEOUT = 4, IGNORED_TIMEOUTS = 3, EXCUSED_TIMEOUTS = 3, HELD_TIMEOUTS = 4, DEFERRED_TIMEOUTS = 3 };
+
+static bool lets_others_campaign(const struct consensus *c)
+{
+	return c->hooks->is_outvoted(c->env->node, c->env->id) || (c->view.gave_way_ns && consensus_is_slow(c, c->env->id));
+}
 
 uint64_t consensus_tick_ns(const struct consensus *c)
 {
@@ -35,8 +40,8 @@ uint64_t consensus_tick_ns(const struct consensus *c)
 		return c->view.tick_ns;
 	if (storage_is_stuck(c->storage))
 		return UINT64_MAX;
-	if (tick_ns != UINT64_MAX && c->hooks->is_outvoted(c->env->node, c->env->id))
-		return later(tick_ns, c->started_ns) + OUTVOTED_TIMEOUTS * c->env->options->election_max_ns;
+	if (tick_ns != UINT64_MAX && lets_others_campaign(c))
+		return later(tick_ns, c->started_ns) + DEFERRED_TIMEOUTS * c->env->options->election_max_ns;
 	return tick_ns;
 }
 
@@ -145,7 +150,7 @@ void consensus_excuse_silence(struct consensus *c)
 /* `since_ns` is the start of the operation that hangs. */
 static void transfer_from_hung_disk(struct consensus *c, uint64_t since_ns)
 {
-	if (!c->view.leads || c->view.transferring || c->env->now_ns < c->timers.transfer_ns)
+	if (!c->view.leads || view_hands_over(&c->view) || c->env->now_ns < c->timers.transfer_ns)
 		return;
 	c->timers.transfer_ns = c->env->now_ns + 2 * c->env->options->election_max_ns;
 	if (!consensus_transfer(c, ""))

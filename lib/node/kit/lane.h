@@ -14,6 +14,14 @@ enum lane {
 };
 static_assert((int)LANES == (int)FLOW_LANES, "lib/core/flow has as many lanes");
 
+/* The bytes that a link of this many bytes per second delivers in that time, up to a number that cannot overflow in sums. */
+static inline uint64_t link_bytes_in(uint64_t rate, uint64_t ns)
+{
+	double bytes = (double)rate * (double)ns / 1e9;
+
+	return bytes < 0x1p53 ? (uint64_t)bytes : UINT64_C(1) << 53;
+}
+
 struct shipment {
 	enum lane lane;
 	struct flow_label label;

@@ -44,6 +44,35 @@ void members_parse_names(struct members *set, const struct wire_value *array)
 			members_add(set, wire_text_of(name));
 }
 
+uint64_t members_parse_set(const struct members *members, const struct wire_value *array)
+{
+	struct wire_value name;
+	struct wire_walk names;
+	uint64_t set = 0;
+
+	if (array->kind != WIRE_OTHER || !wire_walk_init(&names, array->json))
+		return 0;
+	while (wire_walk_next(&names, &name))
+		for (uint32_t i = 0; i < members->count; i++)
+			set |= (uint64_t)wire_is(&name, members->member[i].name) << i;
+	return set;
+}
+
+void members_put_set(struct buf *b, const struct members *members, uint64_t set)
+{
+	const char *separator = "";
+
+	buf_putc(b, '[');
+	for (uint32_t i = 0; i < members->count; i++) {
+		if (!(set >> i & 1))
+			continue;
+		buf_puts(b, separator);
+		wire_put_string(b, members->member[i].name, strlen(members->member[i].name));
+		separator = ",";
+	}
+	buf_putc(b, ']');
+}
+
 void members_put_list(struct buf *text, const struct members *members)
 {
 	struct buf list = {};

@@ -33,6 +33,9 @@ void members_remove(struct members *, struct wire_text name);
 
 /* Reads a JSON array of names.  Any other value gives no members. */
 void members_parse_names(struct members *, const struct wire_value *array);
+/* Convert between a JSON array of names and a set with one bit per position.  Other names are ignored. */
+uint64_t members_parse_set(const struct members *, const struct wire_value *array);
+void members_put_set(struct buf *, const struct members *, uint64_t set);
 /* Appends a space and the names as one shell word. */
 void members_put_list(struct buf *text, const struct members *);
 

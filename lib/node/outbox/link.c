@@ -276,6 +276,20 @@ void outbox_cancel_after(struct outbox *o, const char *peer, enum lane lane, uin
 		flow_sender_cancel_after(l->sender, lane, subject, end);
 }
 
+void outbox_measure_link(struct outbox *o, const char *peer)
+{
+	struct link *l = find(o, wire_text_of(peer));
+
+	if (l)
+		flow_sender_measure(l->sender);
+}
+
+void outbox_measure_idle_links(struct outbox *o)
+{
+	for (size_t i = 0; i < o->links.count; i++)
+		flow_sender_measure_if_idle(o->links.link[i].sender);
+}
+
 /* The report may be wrong, so the queued messages stay. */
 void outbox_peer_down(struct outbox *o, const char *peer)
 {
@@ -304,6 +318,7 @@ static void receive_fragment(struct outbox *o, const struct wire_line *line, str
 	if (!flow_receiver_add(l->receiver, &fragment, now_ns))
 		return;
 	l->arrived_ns[fragment.lane] = now_ns;
+	flow_sender_note_reverse_data(l->sender, now_ns);
 	news->arrived = 1U << fragment.lane;
 	news->leads = fragment_parse_leads(line);
 }
@@ -371,6 +386,13 @@ bool outbox_wants_more(const struct outbox *o, const char *peer, enum lane lane)
 	const struct link *l = find(o, wire_text_of(peer));
 
 	return l && flow_sender_wants_more(l->sender, lane);
+}
+
+struct flow_load outbox_link_load(const struct outbox *o, const char *peer, enum lane lane)
+{
+	const struct link *l = find(o, wire_text_of(peer));
+
+	return l ? flow_sender_load(l->sender, lane, o->env->now_ns) : (struct flow_load){};
 }
 
 uint64_t outbox_delivered_ns(const struct outbox *o, const char *peer, enum lane lane)

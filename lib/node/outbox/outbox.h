@@ -27,6 +27,7 @@
 #ifndef NODE_OUTBOX_OUTBOX_H
 #define NODE_OUTBOX_OUTBOX_H
 
+#include "lib/base/clock.h"
 #include "lib/node/kit/lane.h"
 #include "lib/node/kit/origin.h"
 #include "lib/node/outbox/fragment.h"
@@ -103,10 +104,20 @@ void outbox_transfer(struct outbox *, const struct transfer *);
 void outbox_cancel(struct outbox *, const char *peer, enum lane);
 /* See flow_sender_cancel_after. */
 void outbox_cancel_after(struct outbox *, const char *peer, enum lane, uint64_t subject, uint64_t end);
+/* See flow_sender_measure. */
+void outbox_measure_link(struct outbox *, const char *peer);
+void outbox_measure_idle_links(struct outbox *);
 /* The network reports the peer as down. */
 void outbox_peer_down(struct outbox *, const char *peer);
 /* When the peer last acknowledged fragments of the lane, or a line left the lane's queue.  0: never. */
 uint64_t outbox_delivered_ns(const struct outbox *, const char *peer, enum lane);
+/* The same for the two lanes that carry entries and snapshots. */
+static inline uint64_t outbox_entries_delivered_ns(const struct outbox *outbox, const char *peer)
+{
+	return later(outbox_delivered_ns(outbox, peer, LANE_ENTRIES), outbox_delivered_ns(outbox, peer, LANE_TRANSFERS));
+}
+
+struct flow_load outbox_link_load(const struct outbox *, const char *peer, enum lane);
 /* When a new fragment of the lane last arrived from the peer.  0: never. */
 uint64_t outbox_arrived_ns(const struct outbox *, const char *peer, enum lane);
 

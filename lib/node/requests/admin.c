@@ -83,6 +83,8 @@ static uint64_t progress(struct requests *r, const struct waiting *w)
 		return apply_snapshot_status(r->apply).progress_ns;
 	if (kind_of(w) == ADMIN_LEAVE && w->key & PROPOSED)
 		return progress_of_log(r);
+	if (kind_of(w) == ADMIN_TRANSFER && r->view->draining)
+		return r->env->now_ns;
 	if (kind_of(w) != ADMIN_JOIN || !r->view->leads)
 		return 0;
 	copy_name(w, name);
@@ -126,6 +128,14 @@ static void depose(struct queue *queue, bool by_next_election)
 	}
 }
 
+/* A leader that resigns nominates its most up-to-date follower.  That one has to transfer the leadership to the named node. */
+static void restart_named_transfers(struct queue *queue)
+{
+	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w))
+		if (kind_of(w) == ADMIN_TRANSFER && w->body_len)
+			w->key &= ~(uint64_t)PROPOSED;
+}
+
 void admin_stepped(struct requests *r, const struct stepped *step)
 {
 	const struct consensus_view *before = r->view;
@@ -133,6 +143,8 @@ void admin_stepped(struct requests *r, const struct stepped *step)
 
 	if (before->leads && step->config_changed && step->epoch == before->epoch)
 		prove_joins(&admin->queue);
+	if (before->draining && step->cause == EVENT_RESIGN)
+		restart_named_transfers(&admin->queue);
 	if (before->leads && (!step->leads || step->epoch != before->epoch))
 		depose(&admin->queue, step->epoch == before->epoch + 1 && !*step->leader);
 	admin->recheck |= step->config_changed || step->transfer_failed || step->leads != before->leads ||
@@ -322,7 +334,7 @@ static void advance_change(struct requests *r, struct waiting *w)
 	if (kind == ADMIN_JOIN && view_can_propose(r->view) && !may_join(r, w, name))
 		return;
 	if (w->key & PROPOSED && (kind != ADMIN_TRANSFER || !is_fulfilled(r, kind, name))) {
-		if (kind == ADMIN_TRANSFER && view_can_propose(r->view))
+		if (kind == ADMIN_TRANSFER && r->view->leads && !view_hands_over(r->view))
 			wait_fail(r, w, WIRE_ABORT, "the leadership transfer timed out");
 		else if (kind == ADMIN_TRANSFER && consensus_can_forward(r->consensus))
 			wait_fail(r, w, WIRE_TIMEOUT, OTHER_ELECTED);

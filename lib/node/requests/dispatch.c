@@ -8,6 +8,7 @@
 #include "lib/node/requests/dispatch.h"
 #include "lib/node/keys/batch.h"
 #include "lib/node/keys/demand.h"
+#include "lib/node/requests/backlog.h"
 #include "lib/node/requests/duplicate.h"
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/handover.h"
@@ -30,12 +31,12 @@ static bool has_too_many_uncommitted(const struct requests *r)
 	return last >= commit + limit / BATCH_COMMANDS_MAX && storage_commands_between(r->storage, commit, last) >= limit;
 }
 
-/* Writes wait while this leader's disk, or those of a majority, are far behind, and while it is outvoted. */
+/* Writes wait while this leader's disk, or the disks or links of a majority, are far behind, and while it drains or is outvoted. */
 static bool accepts_writes(const struct requests *r)
 {
 	return view_can_propose(r->view) && !storage_is_backlogged(r->storage, write_batch(r).bytes) &&
 	       !space_is_freeing(r->space) && !reply_drop_is_running(r) && !has_too_many_uncommitted(r) &&
-	       !apply_is_outvoted(r->apply);
+	       !apply_is_outvoted(r->apply) && !r->view->draining && !backlog_is_holding(r);
 }
 
 /* A leader holds a read back while it holds an earlier write of that client. */
@@ -75,10 +76,12 @@ static void forward_unless_full(struct requests *r, const struct origin *from, s
 {
 	uint64_t tolerated = body.len <= SHORT_REQUEST_BYTES ? r->queue[WAIT_CLASS_forwarded]->bytes.len : 0;
 
-	if (from->forward || from->keep || outbox_forward_excess(r->outbox, r->view->leader) <= tolerated)
+	if (from->forward || from->keep)
 		forward_request(r, from, body);
-	else
+	else if (outbox_forward_excess(r->outbox, r->view->leader) > tolerated)
 		outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "too many requests" WIRE_BUSY ": its link to the leader is full");
+	else if (backlog_admit(r, from, body.len) == BACKLOG_ACCEPT)
+		forward_request(r, from, body);
 }
 
 /* Forwards a write to the leader, or holds it at a leader that cannot propose it yet. */
@@ -117,6 +120,16 @@ static bool grows(struct requests *r, const struct origin *from, struct wire_tex
 
 	return !keys || kv_grows(keys, body) ||
 	       (space_has_added(r->space, write_client(r, from)) && kv_demand(keys, body, 0).timer_bytes);
+}
+
+/* False if the leader's links are too far behind: the write is refused, or has to wait. */
+static bool joins_backlog(struct requests *r, const struct origin *from, struct wire_text body)
+{
+	enum backlog_verdict verdict = backlog_admit(r, from, body.len);
+
+	if (verdict == BACKLOG_HOLD)
+		defer_write(r, from, body);
+	return verdict == BACKLOG_ACCEPT;
 }
 
 /* False if the write lacks disk space: it is refused, or has to wait. */
@@ -184,14 +197,14 @@ static bool admit_write(struct requests *r, const struct origin *from, uint8_t v
 	struct origin write = *from;
 
 	r->env->counters->writes++;
-	if (duplicate_attach(r, from, body))
+	if (duplicate_attach(r, from, body) || (r->view->draining && backlog_refuse_if_long_drain(r, from)))
 		return false;
 	write.version = version == 1 || cluster_has_version(r->apply, version) ? 0 : version;
 	if (!accepts_writes(r) || unrouted_has_write_of(r, from) || write.version || upgrade_wait_has_write_of(r, from)) {
 		defer_write(r, &write, body);
 		return false;
 	}
-	return has_room(r, &write, body) && claim_memory(r, &write, body);
+	return joins_backlog(r, &write, body) && has_room(r, &write, body) && claim_memory(r, &write, body);
 }
 
 /* A broadcast network would let every node run such a request: see lib/client/unicast.h. */

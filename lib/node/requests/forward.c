@@ -112,6 +112,17 @@ static bool follows_own_write(const struct requests *r, const struct origin *fro
 	return false;
 }
 
+/* A transfer of the leadership may be the remedy for the slow link. */
+static bool may_overtake(const struct requests *r, const struct origin *from, struct wire_text body)
+{
+	struct wire_value type;
+
+	if (!from->keep && !from->admin)
+		return false;
+	wire_body(WIRE_NAMES("type"), body, &type);
+	return (from->keep || wire_is(&type, "transfer")) && forward_is_slow(r) && !follows_own_write(r, from);
+}
+
 static bool overtake(struct requests *r, const struct outbox_forward *request)
 {
 	return overtake_request(r, request, r->forwarded->last_large > r->forwarded->received);
@@ -141,7 +152,7 @@ void forward_request(struct requests *r, const struct origin *from, struct wire_
 	request.needs_version_4 = from->version >= 4;
 	if (body.len > PROMPT_BYTES)
 		r->forwarded->last_large = request.number;
-	if (!from->keep || !forward_is_slow(r) || follows_own_write(r, from) || !overtake(r, &request))
+	if (!may_overtake(r, from, body) || !overtake(r, &request))
 		outbox_forward(r->outbox, &request);
 	if (r->forwarded->fields.len)
 		buf_clear(&r->forwarded->fields, KEEP_BYTES);

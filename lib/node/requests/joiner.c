@@ -79,7 +79,7 @@ uint64_t joiner_progress_ns(struct joiners *all, const char *name)
 {
 	const struct requests *r = all->requests;
 	struct joiner *j = find(all, wire_text_of(name));
-	uint64_t now_ns = r->env->now_ns, delivered_ns = progress_of_peer(r, name);
+	uint64_t now_ns = r->env->now_ns, delivered_ns = outbox_entries_delivered_ns(r->outbox, name);
 
 	if (!j || !delivered_ns)
 		return 0;

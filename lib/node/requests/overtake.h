@@ -1,5 +1,6 @@
 /*
- * overtake: sends a forwarded `keep` or `read_index`, or its reply, ahead of the data that waits for a slow link.
+ * overtake: sends a forwarded `keep`, `read_index` or `transfer` ahead of the data that waits for a slow link.  So it does with the
+ * replies to the first two.
  *
  * Leases would otherwise expire, and reads stall, while a large request or reply crosses that link.  The first two
  * functions return false, and send nothing, if the link is not busy or the budget of 25 KB/s is used up.  The caller

@@ -68,7 +68,7 @@ static struct ranked_peer *add_peer(struct requests *r, struct wire_text sender)
 	return row;
 }
 
-static uint64_t priority_of(const struct requests *r, const char *name)
+uint64_t preference_priority_of(const struct requests *r, const char *name)
 {
 	const struct ranked_peer *peer = find_peer(r->preference, wire_text_of(name));
 
@@ -79,7 +79,7 @@ static uint64_t priority_of(const struct requests *r, const char *name)
 
 static bool is_candidate(const struct requests *r, const char *name)
 {
-	return r->view->leads && priority_of(r, name) > r->env->options->priority;
+	return r->view->leads && preference_priority_of(r, name) > r->env->options->priority;
 }
 
 /* --- Holds and failures --- */
@@ -124,12 +124,12 @@ static void note_leader(struct requests *r)
 	struct preference *p = r->preference;
 	struct ranked_peer *replaced;
 
-	if (!*r->view->leader || r->view->transferring || !strcmp(r->view->leader, p->expected))
+	if (!*r->view->leader || view_hands_over(r->view) || !strcmp(r->view->leader, p->expected))
 		return;
 	if (!r->view->leads)
 		p->hold_until_ns = 0;
 	replaced = find_peer(p, wire_text_of(p->expected));
-	if (replaced && !holds(r) && replaced->priority >= priority_of(r, r->view->leader))
+	if (replaced && !holds(r) && replaced->priority >= preference_priority_of(r, r->view->leader))
 		count_failure(r, replaced);
 	expect_leader(p, r->view->leader);
 }
@@ -138,7 +138,7 @@ static void note_leader(struct requests *r)
 
 bool requests_transfers_for_priority(const struct requests *r)
 {
-	return r->view->transferring && is_candidate(r, r->preference->expected);
+	return view_hands_over(r->view) && is_candidate(r, r->preference->expected);
 }
 
 void requests_put_priority(struct requests *r, const char *dest, struct buf *message)
@@ -152,6 +152,15 @@ void requests_put_priority(struct requests *r, const char *dest, struct buf *mes
 		buf_puts(message, ",\"preferred\":true");
 	else
 		buf_puts(message, ",\"candidate\":true");
+}
+
+/* A leader whose links are too slow has failed, so its transfer starts no hold. */
+static bool gives_way(const struct requests *r, struct wire_text sender)
+{
+	char name[WIRE_NAME_BYTES_MAX + 1];
+
+	snprintf(name, sizeof(name), "%.*s", (int)sender.len, sender.p);
+	return consensus_is_slow(r->consensus, name);
 }
 
 void requests_read_priority(struct requests *r, const struct wire_line *line, const struct wire_value *priority)
@@ -170,7 +179,7 @@ void requests_read_priority(struct requests *r, const struct wire_line *line, co
 		return;
 	}
 	wire_line_body(WIRE_NAMES("candidate", "preferred", "readiness"), line, field);
-	if (is_transfer && !wire_true(&field[PREFERRED]))
+	if (is_transfer && !wire_true(&field[PREFERRED]) && !gives_way(r, line->src))
 		preference_hold(r);
 	if (wire_text_is(line->src, r->view->leader))
 		readiness_set_requested(r, wire_true(&field[CANDIDATE]));
@@ -326,7 +335,7 @@ static void turn(struct requests *r)
 	if (!p->peers)
 		return;
 	note_leader(r);
-	if (!view_can_propose(r->view) || r->env->now_ns < p->next_survey_ns)
+	if (!view_can_propose(r->view) || r->view->draining || r->env->now_ns < p->next_survey_ns)
 		return;
 	p->next_survey_ns = r->env->now_ns + r->env->options->election_min_ns;
 	transfer_to_best_candidate(r);

@@ -6,7 +6,7 @@
  *     readiness       what a candidate reports about itself, because the leader cannot observe it (readiness.h)
  *     obstacle        a reason why a candidate may not lead now
  *     probation       the time for which a candidate must have had no obstacle
- *     failure         a node has lost the leadership, or a transfer to it has failed
+ *     failure         a node has lost the leadership, has given way (slow_leader.h), or a transfer to it has failed
  *     backoff         the time for which a candidate must have run and replied; each failure triples it
  *     hold            the time after any other transfer in which the new leader ignores the priorities
  *
@@ -27,6 +27,7 @@
 
 #include "lib/node/requests/wait_class.h"
 
+uint64_t preference_priority_of(const struct requests *, const char *name);
 /* Starts a hold at this node. */
 void preference_hold(struct requests *);
 /* At a leader: returns why this follower does not lead despite its priority, or nullptr if it is not a candidate. */

@@ -61,12 +61,6 @@ static uint64_t time_of_quorum(const struct requests *r, const struct transfers 
 	return latest_ns;
 }
 
-uint64_t progress_of_peer(const struct requests *r, const char *peer)
-{
-	return later(outbox_delivered_ns(r->outbox, peer, LANE_ENTRIES),
-		     outbox_delivered_ns(r->outbox, peer, LANE_TRANSFERS));
-}
-
 static uint64_t log_delivered_ns(const struct requests *r)
 {
 	uint64_t needed = earlier(r->view->commit + 1, storage_last_index(r->storage));
@@ -82,7 +76,7 @@ static uint64_t log_delivered_ns(const struct requests *r)
 		t.voters |= UINT64_C(1) << i;
 		if (env_is_self(r->env, m->name) || standing.match[i] > needed)
 			t.ready |= UINT64_C(1) << i;
-		t.moved_ns[i] = progress_of_peer(r, m->name);
+		t.moved_ns[i] = outbox_entries_delivered_ns(r->outbox, m->name);
 	}
 	return time_of_quorum(r, &t);
 }

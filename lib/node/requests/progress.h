@@ -21,8 +21,6 @@
 uint64_t progress_of_log(struct requests *);
 /* The same, as the `progress` function of a class whose requests all wait for the log. */
 uint64_t progress_of_entry(struct requests *, const struct waiting *);
-/* When this leader last delivered entries or a snapshot to the peer. */
-uint64_t progress_of_peer(const struct requests *, const char *peer);
 /* When the messages of the protocol's own requests last moved to or from a quorum. */
 uint64_t progress_of_registers(struct requests *);
 

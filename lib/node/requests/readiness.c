@@ -2,6 +2,7 @@
 #include "lib/node/requests/readiness.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/requests/follower_links.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -60,20 +61,6 @@ void readiness_put(const struct requests *r, struct buf *message)
 		buf_add(message, r->readiness->field.at, r->readiness->field.len);
 }
 
-static uint64_t parse_names(const struct wire_value *list, const struct members *members)
-{
-	struct wire_value name;
-	struct wire_walk names;
-	uint64_t set = 0;
-
-	if (list->kind != WIRE_OTHER || !wire_walk_init(&names, list->json))
-		return 0;
-	while (wire_walk_next(&names, &name))
-		for (uint32_t i = 0; i < members->count; i++)
-			set |= (uint64_t)wire_is(&name, members->member[i].name) << i;
-	return set;
-}
-
 bool readiness_parse(struct wire_text text, const struct members *members, struct readiness_report *report)
 {
 	enum { UPTIME, FLUSH, UNREACHABLE, DISTANT, FIELDS };
@@ -87,7 +74,7 @@ bool readiness_parse(struct wire_text text, const struct members *members, struc
 		return false;
 	*report = (struct readiness_report){
 		.uptime_ns = uptime_ms * MS, .flush_ns = flush_us * US,
-		.unreachable = parse_names(&field[UNREACHABLE], members), .distant = parse_names(&field[DISTANT], members),
+		.unreachable = members_parse_set(members, &field[UNREACHABLE]), .distant = members_parse_set(members, &field[DISTANT]),
 	};
 	return true;
 }
@@ -143,13 +130,16 @@ static void probe_disk(struct requests *r)
 	consensus_flush_if_idle(r->consensus, gap_ns);
 }
 
-static bool is_ready(struct requests *r)
+bool readiness_is_fit(struct requests *r)
 {
 	if (r->env->is_rejoining || apply_pending_repair(r->apply) || apply_is_outvoted(r->apply))
 		return false;
-	if (space_is_stalled(r->space) || space_is_low(r->space) || space_is_unfit_to_lead(r->space))
-		return false;
-	return apply_index(r->apply) >= r->readiness->commit;
+	return !space_is_stalled(r->space) && !space_is_low(r->space) && !space_is_unfit_to_lead(r->space);
+}
+
+static bool is_ready(struct requests *r)
+{
+	return readiness_is_fit(r) && apply_index(r->apply) >= r->readiness->commit && follower_links_carry_load(r);
 }
 
 static bool is_unreachable(const struct polled_voter *voter)
@@ -164,17 +154,12 @@ static bool is_distant(const struct polled_voter *voter)
 
 static void write_names(struct readiness *self, const char *field, bool (*is_listed)(const struct polled_voter *))
 {
-	const char *separator = "";
+	uint64_t set = 0;
 
-	buf_printf(&self->field, ",\"%s\":[", field);
-	for (uint32_t i = 0; i < self->members.count; i++) {
-		if (!is_listed(&self->voter[i]))
-			continue;
-		buf_puts(&self->field, separator);
-		wire_put_string(&self->field, self->members.member[i].name, strlen(self->members.member[i].name));
-		separator = ",";
-	}
-	buf_putc(&self->field, ']');
+	for (uint32_t i = 0; i < self->members.count; i++)
+		set |= (uint64_t)is_listed(&self->voter[i]) << i;
+	buf_printf(&self->field, ",\"%s\":", field);
+	members_put_set(&self->field, &self->members, set);
 }
 
 static void write_field(struct requests *r)

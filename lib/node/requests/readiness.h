@@ -5,7 +5,8 @@
  *
  * Followers exchange no messages, and an idle node does not use its disk.  So the follower polls the other voters, and causes
  * flushes.  A voter is unreachable if it misses more than about one poll in six, and distant if its last reply has taken the
- * shortest election timeout.  The follower reports nothing while it lacks space, needs a repair, or applies entries too slowly.
+ * shortest election timeout.  The follower reports nothing while it lacks space, needs a repair, applies entries too slowly, or
+ * has proved too slow for the load (follower_links.h).
  * It also lacks space while it has no room for a recent write, for which it has given up the leadership.
  */
 #ifndef NODE_REQUESTS_READINESS_H
@@ -18,6 +19,8 @@ enum { READINESS_RECOVERY_POLLS = 14 };
 
 /* The shortest backoff, and the unit of all longer times in preference.c. */
 uint64_t readiness_probation_ns(const struct requests *);
+/* False if this node lacks space, or needs a repair. */
+bool readiness_is_fit(struct requests *);
 /* Notes whether the leader's latest message has requested the readiness. */
 void readiness_set_requested(struct requests *, bool is_requested);
 /* Call for each reply of a peer. */

@@ -73,6 +73,12 @@ void requests_read_priority(struct requests *, const struct wire_line *, const s
 /* True while this node transfers the leadership because of the target's priority. */
 bool requests_transfers_for_priority(const struct requests *);
 
+/* --- Slow links: see slow_leader.h --- */
+
+/* As the first two functions above, for the field `links`.  Read it before the priority. */
+void requests_put_links(struct requests *, const char *dest, struct buf *message);
+void requests_read_links(struct requests *, const struct wire_line *, const struct wire_value *links);
+
 /* --- A turn, in this order --- */
 
 /* Routes the requests that have waited for a leader, proposes the batch of writes, and starts to confirm the reads. */

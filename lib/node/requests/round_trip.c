@@ -6,15 +6,18 @@
  * although every write times out.  A transfer would fail, because its target cannot catch up.
  *
  * While an entry is overdue, the leader therefore measures the round trip with a confirmation round, which waits for no disk.
- * It does not resign if load explains the delay, or if the other voters could not replace it.
+ * It does not resign if load explains the delay, or if the other voters could not replace it.  While flow control keeps the
+ * links full, a few timeouts are tolerated, and slow_leader.h decides whether another node would do better.
  *
  * The heartbeats cause enough turns at a leader, so the class needs no deadline.
  */
 #include "lib/base/err.h"
+#include "lib/node/requests/backlog.h"
 #include "lib/node/requests/progress.h"
 
 #include <stdlib.h>
 
+enum { MEASURED_TIMEOUTS = 4 };
 enum { BUSY_ENTRIES = 64 };             /* links that commit this many entries during a round have room for heartbeats */
 
 struct round_trip {
@@ -66,19 +69,6 @@ static bool delay_is_explained(struct requests *r)
 	       r->view->commit - t->commit >= BUSY_ENTRIES || progress_of_log(r) >= t->since_ns;
 }
 
-static bool is_replaceable(const struct requests *r)
-{
-	uint64_t voters = 0, self = 0;
-	struct members members;
-
-	consensus_members(r->consensus, &members);
-	for (size_t i = 0; i < members.count; i++) {
-		voters |= (uint64_t)members.member[i].voter << i;
-		self |= (uint64_t)env_is_self(r->env, members.member[i].name) << i;
-	}
-	return consensus_is_quorum(r->consensus, voters & ~self, voters);
-}
-
 static void turn(struct requests *r)
 {
 	struct round_trip *t = r->round_trip;
@@ -90,17 +80,17 @@ static void turn(struct requests *r)
 		return;
 	}
 	is_overdue = entry_is_overdue(r);
-	if (r->env->now_ns - t->since_ns <= r->env->options->election_max_ns)
+	if (r->env->now_ns - t->since_ns <= (backlog_is_measured(r) ? MEASURED_TIMEOUTS : 1) * r->env->options->election_max_ns)
 		return;
 	if (t->round <= later(r->view->confirmed_round, r->view->lost_round)) {
 		if (!is_overdue)
 			return;
 		restart_wait(r);
 		t->round = consensus_confirm_leadership(r->consensus);
-	} else if (delay_is_explained(r) || !is_replaceable(r)) {
+	} else if (delay_is_explained(r) || !consensus_is_replaceable(r->consensus)) {
 		restart_wait(r);
 	} else {
-		consensus_step(r->consensus, &(struct event){ .kind = EVENT_RESIGN });
+		consensus_resign(r->consensus);
 	}
 }
 

@@ -33,6 +33,11 @@
 	X(admin) \
 	X(rounds) \
 	X(round_trip) \
+	X(delay_watch) \
+	X(backlog) \
+	X(link_probe) \
+	X(slow_leader) \
+	X(follower_links) \
 	X(handover) \
 	X(readiness) \
 	X(preference) \

@@ -1,0 +1,333 @@
+/* backlog: see backlog.h.  Heartbeats and acknowledgments cause enough turns, so the class needs no deadline. */
+#include "lib/node/requests/backlog.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/requests/write.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+static const uint64_t PERIOD_MIN_NS = 1'000'000'000, SAMPLE_NS = 100'000'000;
+
+enum {
+	UNMEASURED_LIMIT = 256 << 10, LIMIT_MIN = 16 << 10,
+	ENVELOPE_BYTES = 32,            /* about what a message adds to each of its entries */
+	PART_BYTES = 4096,
+	PEAK_PERIODS = 4,
+	SHORT_BYTES = 1024,             /* such a write has a sixth more room, so that longer ones cannot crowd it out */
+};
+
+/* Consecutive entries.  A part ends with the entry that fills it. */
+struct part {
+	uint64_t last_index, bytes;
+};
+
+struct episode {
+	uint64_t first_ns, last_ns;     /* of its congested samples; 0: there is no episode */
+	uint64_t admitted;              /* the backlog at its start, and the writes since */
+	uint64_t largest, largest_ns;   /* its largest write, and when that was last in the backlog */
+};
+
+struct backlog {
+	uint64_t epoch;
+	struct part *part;              /* at a leader: those from `first` on may be uncommitted */
+	size_t first, count, room;
+
+	/* These describe the last sample.  The first two include the writes that were admitted since. */
+	uint64_t bytes, largest;
+	uint64_t rate, limit;
+	uint64_t sampled_ns;
+	bool is_fresh;                  /* it was taken in this turn */
+	bool is_holding;
+	struct episode episode;
+	uint64_t peak[2], peak_number;  /* the highest measured rates in this and the previous span of PEAK_PERIODS */
+};
+
+uint64_t backlog_period_ns(const struct requests *r)
+{
+	return later(PERIOD_MIN_NS, r->env->options->election_max_ns);
+}
+
+static void follow_epoch(struct requests *r)
+{
+	struct backlog *b = r->backlog;
+
+	if (b->epoch != r->view->epoch)
+		*b = (struct backlog){ .epoch = r->view->epoch, .part = b->part, .room = b->room };
+}
+
+/* --- The leader's entries --- */
+
+static void drop_committed(struct backlog *b, uint64_t commit)
+{
+	while (b->first < b->count && b->part[b->first].last_index <= commit)
+		b->first++;
+	if (!b->first || b->first < b->count / 2)
+		return;
+	b->count -= b->first;
+	memmove(b->part, b->part + b->first, b->count * sizeof(*b->part));
+	b->first = 0;
+}
+
+void backlog_add_entries(struct requests *r, uint64_t first_index, const struct wire_text *entry, size_t count)
+{
+	struct backlog *b = r->backlog;
+
+	follow_epoch(r);
+	drop_committed(b, r->view->commit);
+	for (size_t i = 0; i < count; i++) {
+		if (!b->count || b->part[b->count - 1].bytes >= PART_BYTES) {
+			MUST_RESERVE(b->part, b->room, b->count + 1);
+			b->part[b->count++].bytes = 0;
+		}
+		b->part[b->count - 1].last_index = first_index + i;
+		b->part[b->count - 1].bytes += entry[i].len + ENVELOPE_BYTES;
+	}
+}
+
+/* --- Samples --- */
+
+/* Returns the highest rate that all members of some quorum reach, or 0. */
+static uint64_t quorum_rate(const struct requests *r, const uint64_t *rate, size_t count, uint64_t voters)
+{
+	uint64_t best = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		uint64_t subset = 0;
+
+		for (size_t other = 0; other < count; other++)
+			subset |= (uint64_t)(rate[other] >= rate[i]) << other;
+		if (rate[i] > best && consensus_is_quorum(r->consensus, subset & voters, voters))
+			best = rate[i];
+	}
+	return best;
+}
+
+/* Only the followers that have all committed entries count.  The link to one with a hung disk is idle, but of no help. */
+static bool sample_followers(struct requests *r)
+{
+	uint64_t rate[MEMBERS_MAX] = {}, capacity[MEMBERS_MAX] = {}, voters = 0, bottleneck;
+	struct backlog *b = r->backlog;
+	struct standing standing;
+
+	consensus_standing(r->consensus, &standing);
+	for (uint32_t i = 0; i < standing.members.count; i++) {
+		const struct member *m = &standing.members.member[i];
+
+		voters |= (uint64_t)m->voter << i;
+		if (env_is_self(r->env, m->name)) {
+			rate[i] = capacity[i] = UINT64_MAX;
+		} else if (consensus_voter_replies(r->consensus, &standing, i) && standing.match[i] > r->view->commit) {
+			struct flow_load load = outbox_link_load(r->outbox, m->name, LANE_ENTRIES);
+
+			rate[i] = load.rate;
+			capacity[i] = load.unsent ? later(load.rate, 1) : UINT64_MAX;
+		}
+	}
+	bottleneck = quorum_rate(r, capacity, standing.members.count, voters);
+	if (!bottleneck || bottleneck == UINT64_MAX) {
+		b->rate = quorum_rate(r, rate, standing.members.count, voters);
+		return false;
+	}
+	b->rate = bottleneck;
+	drop_committed(b, r->view->commit);
+	for (size_t i = b->first; i < b->count; i++) {
+		b->bytes += b->part[i].bytes;
+		b->largest = later(b->largest, b->part[i].bytes);
+	}
+	return true;
+}
+
+static bool sample_leader(struct requests *r)
+{
+	struct flow_load load = outbox_link_load(r->outbox, r->view->leader, LANE_FORWARDS);
+	struct backlog *b = r->backlog;
+
+	b->rate = load.rate;
+	b->bytes = load.unsent;
+	b->largest = load.largest;
+	return load.unsent;
+}
+
+/* The writes that have queued behind a large one need about two request timeouts more. */
+static void continue_episode(struct requests *r, bool is_congested)
+{
+	const struct node_options *options = r->env->options;
+	struct backlog *b = r->backlog;
+	struct episode *e = &b->episode;
+	uint64_t now_ns = r->env->now_ns;
+
+	if (now_ns - e->last_ns > later(options->election_max_ns, 2 * SAMPLE_NS))
+		*e = (struct episode){};
+	if (!is_congested)
+		return;
+	if (!e->first_ns)
+		*e = (struct episode){ .first_ns = now_ns, .admitted = b->bytes };
+	e->last_ns = now_ns;
+	if (b->largest >= e->largest || now_ns - e->largest_ns > 2 * options->request_timeout_ns)
+		e->largest = b->largest;
+	if (b->largest >= e->largest / 2)
+		e->largest_ns = now_ns;
+}
+
+bool backlog_is_measured(const struct requests *r)
+{
+	const struct backlog *b = r->backlog;
+
+	return b->episode.last_ns == b->sampled_ns && b->episode.last_ns - b->episode.first_ns >= backlog_period_ns(r);
+}
+
+static void track_peak(struct requests *r)
+{
+	struct backlog *b = r->backlog;
+	uint64_t number = r->env->now_ns / (PEAK_PERIODS * backlog_period_ns(r));
+
+	if (number != b->peak_number) {
+		b->peak[1] = number == b->peak_number + 1 ? b->peak[0] : 0;
+		b->peak[0] = 0;
+		b->peak_number = number;
+	}
+	if (backlog_is_measured(r))
+		b->peak[0] = later(b->peak[0], b->rate);
+}
+
+static void sample(struct requests *r)
+{
+	struct backlog *b = r->backlog;
+	bool is_congested = false;
+
+	follow_epoch(r);
+	b->bytes = b->largest = b->rate = 0;
+	if (r->view->leads)
+		is_congested = sample_followers(r);
+	else if (consensus_can_forward(r->consensus))
+		is_congested = sample_leader(r);
+	continue_episode(r, is_congested);
+	b->sampled_ns = r->env->now_ns;
+	b->is_fresh = true;
+	track_peak(r);
+	b->bytes += write_batch(r).bytes;
+	b->limit = later(link_bytes_in(b->rate, r->env->options->request_timeout_ns / 4 * 3),
+			 backlog_is_measured(r) && b->rate > 1 ? LIMIT_MIN : UNMEASURED_LIMIT);
+}
+
+/* --- Admission --- */
+
+static bool has_room_for_any(const struct backlog *b)
+{
+	return b->bytes - b->largest <= b->limit / 2;
+}
+
+static void refuse(struct requests *r, const struct origin *from)
+{
+	char text[200];
+
+	snprintf(text, sizeof(text), "too many writes are waiting for the %s of node '%s' to %s, at %.3g Mbit/s",
+		 r->view->leads ? "links" : "link", r->env->id, r->view->leads ? "its followers" : "the leader",
+		 (double)r->backlog->rate * 8 / 1e6);
+	outbox_reply_unavailable(r->outbox, from, REASON_BUSY, text);
+}
+
+[[gnu::noinline]]
+static enum backlog_verdict judge(struct requests *r, const struct origin *from, uint64_t bytes)
+{
+	struct backlog *b = r->backlog;
+	uint64_t limit;
+
+	if (!b->is_fresh)
+		sample(r);
+	limit = bytes <= SHORT_BYTES ? b->limit / 6 * 7 : b->limit;
+	if (has_room_for_any(b) || b->bytes - b->largest + bytes <= limit || bytes >= 2 * b->largest)
+		return BACKLOG_ACCEPT;
+	if (backlog_is_measured(r)) {
+		refuse(r, from);
+		return BACKLOG_REFUSE;
+	}
+	b->is_holding = r->view->leads;
+	return b->is_holding ? BACKLOG_HOLD : BACKLOG_ACCEPT;
+}
+
+enum backlog_verdict backlog_admit(struct requests *r, const struct origin *from, size_t len)
+{
+	struct backlog *b = r->backlog;
+	uint64_t bytes = len + ENVELOPE_BYTES;
+	enum backlog_verdict verdict = b->bytes + bytes <= b->limit ? BACKLOG_ACCEPT : judge(r, from, bytes);
+
+	if (verdict == BACKLOG_ACCEPT) {
+		b->bytes += bytes;
+		b->episode.admitted += bytes;
+		b->largest = later(b->largest, bytes);
+	}
+	return verdict;
+}
+
+/* After the wait, the write needs time to reach the successor. */
+bool backlog_refuse_if_long_drain(struct requests *r, const struct origin *from)
+{
+	const struct backlog *b = r->backlog;
+
+	if (!backlog_is_measured(r) || b->bytes <= link_bytes_in(b->rate, r->env->options->request_timeout_ns / 2))
+		return false;
+	refuse(r, from);
+	return true;
+}
+
+bool backlog_is_holding(const struct requests *r)
+{
+	return r->backlog->is_holding;
+}
+
+/* --- Queries --- */
+
+uint64_t backlog_rate(const struct requests *r)
+{
+	const struct backlog *b = r->backlog;
+
+	return later(b->rate, later(b->peak[0], b->peak[1]));
+}
+
+/* Beside one large write, the other writes must use at least 60 % of the links. */
+bool backlog_is_overloaded(const struct requests *r)
+{
+	const struct backlog *b = r->backlog;
+
+	return backlog_is_measured(r) && b->bytes >= link_bytes_in(b->rate, r->env->options->election_max_ns) &&
+	       2 * b->episode.admitted >= 5 * b->episode.largest;
+}
+
+bool backlog_is_excessive(const struct requests *r)
+{
+	const struct backlog *b = r->backlog;
+
+	return backlog_is_measured(r) && b->bytes - b->largest > later(b->limit / 3 * 4, LIMIT_MIN);
+}
+
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->backlog = must_calloc(1, sizeof(*r->backlog));
+	return nullptr;
+}
+
+static void close_class(struct requests *r)
+{
+	free(r->backlog->part);
+	free(r->backlog);
+}
+
+static void turn(struct requests *r)
+{
+	struct backlog *b = r->backlog;
+	bool is_due = r->env->now_ns / SAMPLE_NS != b->sampled_ns / SAMPLE_NS || b->epoch != r->view->epoch;
+
+	if (is_due || b->is_holding)
+		sample(r);
+	if (b->is_holding && (has_room_for_any(b) || backlog_is_measured(r))) {
+		b->is_holding = false;
+		env_repeat_turn(r->env);
+	}
+	b->is_fresh = false;
+}
+
+const struct wait_class backlog_class = { .open = open_class, .close = close_class, .turn = turn };

@@ -1,0 +1,45 @@
+/*
+ * backlog: limits the writes that wait for a slow link, and detects links that cannot carry the load.
+ *
+ * Terms:
+ *     backlog         at a leader, the uncommitted entries; at a follower, the forwarded requests that have not left yet
+ *     congested       data waits for the link to the leader, or for a link to each possible quorum
+ *     episode         a time in which the links are congested without a longer break
+ *     period          the time that it takes to measure the links: one second, or the longest election timeout
+ *
+ * The limit is what the links deliver in three quarters of a request timeout, and applies only while they are congested.  In the
+ * first period of an episode their rate is still unknown.  A leader then holds the writes beyond the limit back, and later refuses them.
+ *
+ * Invariants:
+ * - The largest write of a backlog does not count, so a write of any size can be admitted, and does not block others.
+ * - A write that is at least twice as large as any in the backlog is admitted, so smaller writes cannot starve it.
+ * - One write alone is not an overload.
+ */
+#ifndef NODE_REQUESTS_BACKLOG_H
+#define NODE_REQUESTS_BACKLOG_H
+
+#include "lib/node/requests/wait_class.h"
+
+uint64_t backlog_period_ns(const struct requests *);
+
+enum backlog_verdict : uint8_t { BACKLOG_ACCEPT, BACKLOG_HOLD, BACKLOG_REFUSE };
+
+/* Call it before a write is proposed or forwarded.  On BACKLOG_REFUSE, the client has been sent the error.  A follower never holds. */
+enum backlog_verdict backlog_admit(struct requests *, const struct origin *, size_t len);
+/* During a drain (consensus/drain.h): refuses the write, and returns true, if it would wait for over half of its timeout. */
+bool backlog_refuse_if_long_drain(struct requests *, const struct origin *);
+/* True from a BACKLOG_HOLD until it is worth asking again. */
+bool backlog_is_holding(const struct requests *);
+/* The leader has proposed these entries. */
+void backlog_add_entries(struct requests *, uint64_t first_index, const struct wire_text *, size_t count);
+
+/* The bytes per second that the links deliver.  A brief stall of congested links does not lower it. */
+uint64_t backlog_rate(const struct requests *);
+/* True if the links are congested, and the episode has lasted a period. */
+bool backlog_is_measured(const struct requests *);
+/* True if the backlog also delays a write by more than an election timeout. */
+bool backlog_is_overloaded(const struct requests *);
+/* True if the backlog needs more than a request timeout even without its largest write, as after a sudden loss of bandwidth. */
+bool backlog_is_excessive(const struct requests *);
+
+#endif

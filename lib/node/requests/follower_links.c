@@ -1,0 +1,212 @@
+/* follower_links: see follower_links.h.  The leader's heartbeats cause enough turns, so the class needs no deadline. */
+#include "lib/node/requests/follower_links.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/requests/backlog.h"
+#include "lib/node/requests/link_probe.h"
+#include "lib/node/requests/readiness.h"
+#include "lib/node/requests/slow_leader.h"
+
+#include <stdlib.h>
+
+enum { ABSTAIN_PERIODS = 9, LOAD_PERIODS = 2 };
+
+enum purpose : uint8_t { FOR_NOTHING, FOR_SURVEY, FOR_COMPLAINT, FOR_RETURN };
+
+/* The bytes that this node's log gains per second. */
+struct write_load {
+	uint64_t since_ns, total_bytes; /* at the start of the running measurement */
+	uint64_t rate;                  /* of the one before */
+};
+
+struct follower_links {
+	uint64_t epoch;
+	enum purpose purpose;           /* of the last probe in that epoch */
+	uint64_t survey;                /* the number of the latest in that epoch */
+	uint64_t next_probe_ns, pause_ns;       /* a survey does not wait for that */
+
+	uint64_t gave_way_ns;           /* that of the view, when this class last saw it */
+	uint64_t proven_rate;           /* the load that this node's links have been seen to carry since */
+	struct write_load load;
+};
+
+static void follow_epoch(struct requests *r)
+{
+	struct follower_links *f = r->follower_links;
+
+	if (f->epoch == r->view->epoch)
+		return;
+	f->epoch = r->view->epoch;
+	f->purpose = FOR_NOTHING;
+	f->survey = f->next_probe_ns = f->pause_ns = 0;
+}
+
+/* --- Probes --- */
+
+static void probe(struct requests *r, enum purpose purpose, uint64_t rate)
+{
+	r->follower_links->purpose = purpose;
+	link_probe_start(r, rate);
+}
+
+/* The leader has two periods for the result of the last probe. */
+static void probe_if_due(struct requests *r, enum purpose purpose, uint64_t rate)
+{
+	struct follower_links *f = r->follower_links;
+
+	if (r->env->now_ns < f->next_probe_ns || link_probe_is_running(r))
+		return;
+	if (r->env->now_ns - f->next_probe_ns > f->pause_ns)
+		f->pause_ns = 0;
+	f->pause_ns = slow_leader_next_pause_ns(r, f->pause_ns);
+	f->next_probe_ns = r->env->now_ns + 2 * backlog_period_ns(r) + f->pause_ns;
+	probe(r, purpose, rate);
+}
+
+static bool may_succeed(struct requests *r)
+{
+	uint64_t gave_way_ns = r->follower_links->gave_way_ns;
+
+	return (!gave_way_ns || r->env->now_ns - gave_way_ns >= ABSTAIN_PERIODS * backlog_period_ns(r)) &&
+	       readiness_is_fit(r) && !storage_is_stuck(r->storage);
+}
+
+static void join_survey(struct requests *r, uint64_t survey, uint64_t rate)
+{
+	struct follower_links *f = r->follower_links;
+
+	follow_epoch(r);
+	if (survey <= f->survey)
+		return;
+	f->survey = survey;
+	f->purpose = FOR_NOTHING;
+	f->next_probe_ns = later(f->next_probe_ns, r->env->now_ns + 2 * backlog_period_ns(r));
+	if (may_succeed(r))
+		probe(r, FOR_SURVEY, rate);
+}
+
+/* --- The return of a preferred node --- */
+
+static void measure_load(struct requests *r)
+{
+	struct write_load *load = &r->follower_links->load;
+	uint64_t elapsed_ns = r->env->now_ns - load->since_ns, total_bytes = storage_total_bytes(r->storage);
+
+	if (elapsed_ns < LOAD_PERIODS * backlog_period_ns(r))
+		return;
+	*load = (struct write_load){
+		.since_ns = r->env->now_ns, .total_bytes = total_bytes,
+		.rate = (uint64_t)((double)(total_bytes - earlier(total_bytes, load->total_bytes)) * 1e9 / (double)elapsed_ns),
+	};
+}
+
+bool follower_links_carry_load(struct requests *r)
+{
+	const struct probe_result *result = link_probe_result(r);
+	struct follower_links *f = r->follower_links;
+
+	if (!f->gave_way_ns)
+		return true;
+	if (f->purpose == FOR_RETURN && result->finished_ns && result->reaches_quorum)
+		f->proven_rate = later(f->proven_rate, result->rate / 8 * 7);
+	if (f->load.rate <= f->proven_rate)
+		return true;
+	probe_if_due(r, FOR_RETURN, slow_leader_faster_rate(r, f->load.rate));
+	return false;
+}
+
+/* The rate of congested links is their capacity. */
+static void note_giving_way(struct requests *r)
+{
+	struct follower_links *f = r->follower_links;
+
+	f->gave_way_ns = r->view->gave_way_ns;
+	f->proven_rate = backlog_rate(r) / 4 * 3;
+	f->load = (struct write_load){ .since_ns = r->env->now_ns, .total_bytes = storage_total_bytes(r->storage) };
+}
+
+/* --- Messages --- */
+
+static void put_result(struct requests *r, struct buf *b)
+{
+	const struct probe_result *result = link_probe_result(r);
+	const struct follower_links *f = r->follower_links;
+
+	if (!result->finished_ns || r->env->now_ns - result->finished_ns >= backlog_period_ns(r) ||
+	    !(f->purpose == FOR_SURVEY || (f->purpose == FOR_COMPLAINT && result->reaches_quorum)))
+		return;
+	wire_put_unless_zero(b, "survey", f->purpose == FOR_SURVEY ? f->survey : 0);
+	wire_put_unless_zero(b, "rate", result->rate);
+	buf_puts(b, ",\"fast\":");
+	members_put_set(b, &result->fast, UINT64_MAX);
+}
+
+void requests_put_links(struct requests *r, const char *dest, struct buf *message)
+{
+	bool has_result = r->follower_links->purpose && !strcmp(dest, r->view->leader);
+	bool is_slow = r->view->gave_way_ns && consensus_is_slow(r->consensus, r->env->id);
+	size_t start = message->len, fields;
+
+	if (!has_result && !is_slow && !slow_leader_surveys(r))
+		return;
+	buf_puts(message, ",\"links\":");
+	fields = message->len;
+	if (has_result)
+		put_result(r, message);
+	slow_leader_put_survey(r, message);
+	if (is_slow)
+		buf_puts(message, ",\"slow\":true");
+	if (message->len == fields) {
+		message->len = start;
+		return;
+	}
+	message->at[fields] = '{';      /* in place of the first comma */
+	buf_putc(message, '}');
+}
+
+void requests_read_links(struct requests *r, const struct wire_line *line, const struct wire_value *links)
+{
+	enum { SLOW, SURVEY, RATE, FAST, FIELDS };
+	struct wire_value field[FIELDS] = {};
+	uint64_t survey = 0, rate;
+
+	if ((!links->kind && !r->view->has_slow_peers) || line->in_reply_to.kind || !consensus_is_same_cluster(r->consensus, line))
+		return;
+	if (links->kind == WIRE_OTHER && *links->json.p == '{')
+		wire_body(WIRE_NAMES("slow", "survey", "rate", "fast"), links->json, field);
+	consensus_note_slow(r->consensus, line->src, wire_true(&field[SLOW]));
+	if (!wire_u64(&field[RATE], &rate) || (field[SURVEY].kind && !wire_u64(&field[SURVEY], &survey)))
+		return;
+	if (field[FAST].kind && r->view->leads)
+		slow_leader_receive_result(r, line->src, survey, rate, &field[FAST]);
+	else if (!field[FAST].kind && wire_text_is(line->src, r->view->leader) && consensus_can_forward(r->consensus))
+		join_survey(r, survey, rate);
+}
+
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->follower_links = must_calloc(1, sizeof(*r->follower_links));
+	return nullptr;
+}
+
+static void close_class(struct requests *r)
+{
+	free(r->follower_links);
+}
+
+static void turn(struct requests *r)
+{
+	follow_epoch(r);
+	if (r->follower_links->gave_way_ns != r->view->gave_way_ns)
+		note_giving_way(r);
+	if (r->view->leads)
+		return;
+	if (r->follower_links->gave_way_ns)
+		measure_load(r);
+	if (backlog_is_overloaded(r) && may_succeed(r))
+		probe_if_due(r, FOR_COMPLAINT, slow_leader_faster_rate(r, backlog_rate(r)));
+}
+
+const struct wait_class follower_links_class = { .open = open_class, .close = close_class, .turn = turn };

@@ -1,0 +1,160 @@
+/* link_probe: see link_probe.h. */
+#include "lib/node/requests/link_probe.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/requests/backlog.h"
+
+#include <stdlib.h>
+
+static const uint64_t QUEUE_NS = 30'000'000, STEP_NS = 10'000'000;
+
+enum { PIECE_BYTES_MIN = 2 << 10, PIECE_BYTES_MAX = 64 << 10, PIECES_PER_QUEUE = 4 };
+
+/* Positions count the bytes that the link has delivered in total. */
+struct probed_link {
+	uint64_t sent;                  /* the position after the padding so far */
+	uint64_t round_trip_ns;         /* of the first piece; 0: it has not arrived */
+	uint64_t goal;                  /* the position that a fast link reaches one period after that */
+};
+
+struct link_probe {
+	uint64_t started_ns, step_ns;
+	struct members members;
+	struct probed_link link[MEMBERS_MAX];   /* by position */
+	uint64_t voters, leader, running, fast; /* one bit per position; this node counts as fast */
+	struct probe_result result;
+};
+
+static uint64_t delivered(const struct requests *r, const char *peer)
+{
+	return outbox_link_load(r->outbox, peer, LANE_TRANSFERS).delivered;
+}
+
+static void send_piece(struct requests *r, const char *peer, struct probed_link *link, size_t len)
+{
+	struct buf *b = outbox_begin(r->outbox, peer, false);
+
+	len = earlier(len, r->env->options->line_max);
+	buf_puts(b, "\"type\":\"tick\",\"padding\":\"");
+	memset(buf_room(b, len), '.', len);
+	b->len += len;
+	buf_putc(b, '"');
+	outbox_ship(r->outbox, &(struct shipment){ .lane = LANE_TRANSFERS, .tracked = true, .expires = true });
+	outbox_measure_link(r->outbox, peer);
+	link->sent += len;
+}
+
+void link_probe_start(struct requests *r, uint64_t rate)
+{
+	struct link_probe *p = r->link_probe;
+
+	*p = (struct link_probe){ .started_ns = r->env->now_ns, .step_ns = r->env->now_ns + STEP_NS, .result.rate = rate };
+	consensus_members(r->consensus, &p->members);
+	for (uint32_t i = 0; i < p->members.count; i++) {
+		const struct member *m = &p->members.member[i];
+
+		p->voters |= (uint64_t)m->voter << i;
+		p->leader |= (uint64_t)!strcmp(m->name, r->view->leader) << i;
+		p->fast |= (uint64_t)(m->voter && env_is_self(r->env, m->name)) << i;
+		if (!m->voter || env_is_self(r->env, m->name))
+			continue;
+		p->link[i].sent = delivered(r, m->name);
+		send_piece(r, m->name, &p->link[i], PIECE_BYTES_MIN);
+	}
+	p->running = p->voters & ~p->fast;
+}
+
+bool link_probe_is_running(const struct requests *r)
+{
+	return r->link_probe->running;
+}
+
+const struct probe_result *link_probe_result(const struct requests *r)
+{
+	return &r->link_probe->result;
+}
+
+/* A link that is busy with forwarded requests shows its rate without padding. */
+static void fill_link(struct requests *r, const char *peer, struct probed_link *link, uint64_t remaining_ns)
+{
+	uint64_t rate = r->link_probe->result.rate;
+	size_t piece = earlier(later(link_bytes_in(rate, QUEUE_NS) / PIECES_PER_QUEUE, PIECE_BYTES_MIN), PIECE_BYTES_MAX);
+	uint64_t window = later(link_bytes_in(rate, link->round_trip_ns + QUEUE_NS), 2 * piece);
+	uint64_t position = delivered(r, peer), end = earlier(position + window, link->goal - link_bytes_in(rate, remaining_ns));
+
+	if (outbox_link_load(r->outbox, peer, LANE_FORWARDS).unsent)
+		return;
+	link->sent = later(link->sent, position);
+	end = earlier(end, link->sent + NODE_STAGE_BYTES);
+	outbox_measure_link(r->outbox, peer);
+	while (link->sent < end && outbox_wants_more(r->outbox, peer, LANE_TRANSFERS))
+		send_piece(r, peer, link, piece);
+}
+
+/* Returns false once the link has proved fast or slow. */
+static bool advance(struct requests *r, uint32_t i)
+{
+	struct link_probe *p = r->link_probe;
+	struct probed_link *link = &p->link[i];
+	const char *peer = p->members.member[i].name;
+	uint64_t elapsed_ns = r->env->now_ns - p->started_ns, period_ns = backlog_period_ns(r), position = delivered(r, peer);
+
+	if (!link->round_trip_ns) {
+		if (elapsed_ns > r->env->options->election_max_ns)
+			return false;
+		if (position < link->sent)
+			return true;
+		link->round_trip_ns = later(elapsed_ns, 1);
+		link->goal = position + link_bytes_in(p->result.rate, period_ns);
+	}
+	if (elapsed_ns > link->round_trip_ns + period_ns)
+		return false;
+	if (position >= link->goal) {
+		p->fast |= UINT64_C(1) << i;
+		members_add(&p->result.fast, wire_text_of(peer));
+		return false;
+	}
+	/* The padding leaves a third faster than the rate.  A burst would silence this node's replies on a slow link. */
+	fill_link(r, peer, link, period_ns - earlier(period_ns, (elapsed_ns - link->round_trip_ns) / 3 * 4));
+	return true;
+}
+
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->link_probe = must_calloc(1, sizeof(*r->link_probe));
+	return nullptr;
+}
+
+static void close_class(struct requests *r)
+{
+	free(r->link_probe);
+}
+
+static void turn(struct requests *r)
+{
+	struct link_probe *p = r->link_probe;
+
+	/* The padding would delay a new leader's entries, and the promises of an election. */
+	if (p->running && !consensus_can_forward(r->consensus))
+		p->running = 0;
+	if (!p->running)
+		return;
+	p->step_ns = r->env->now_ns + STEP_NS;
+	for (uint32_t i = 0; i < p->members.count; i++)
+		if (p->running >> i & 1 && !advance(r, i))
+			p->running &= ~(UINT64_C(1) << i);
+	p->result.reaches_quorum = consensus_is_quorum(r->consensus, p->fast, p->voters);
+	if (p->result.reaches_quorum)
+		p->running &= ~p->leader;
+	if (!p->running)
+		p->result.finished_ns = r->env->now_ns;
+}
+
+static uint64_t deadline(const struct requests *r)
+{
+	return r->link_probe->running ? r->link_probe->step_ns : UINT64_MAX;
+}
+
+const struct wait_class link_probe_class = { .open = open_class, .close = close_class, .turn = turn, .deadline = deadline };

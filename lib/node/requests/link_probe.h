@@ -1,0 +1,31 @@
+/*
+ * link_probe: a follower finds out which of its links to the other voters carry a given rate.
+ *
+ * Followers exchange no data, so the probe sends padding to all voters concurrently, as a leader would send entries.  A link is
+ * fast if it delivers one period's worth of that rate within a period (backlog.h).  Every release ignores the padding:
+ *
+ *     {"type":"tick","padding":"..."}
+ *
+ * Invariants:
+ * - The padding in flight is what that rate delivers in a round trip and 30 ms, so it barely delays the replies to the leader.
+ * - A probe ends within a period and an election timeout.  It does not wait for the link to the leader if a quorum is fast.
+ */
+#ifndef NODE_REQUESTS_LINK_PROBE_H
+#define NODE_REQUESTS_LINK_PROBE_H
+
+#include "lib/node/requests/wait_class.h"
+
+/* Replaces the running probe and the last result.  The rate is in bytes per second. */
+void link_probe_start(struct requests *, uint64_t rate);
+bool link_probe_is_running(const struct requests *);
+
+struct probe_result {
+	uint64_t rate;
+	uint64_t finished_ns;           /* 0: there is no result */
+	struct members fast;            /* the voters behind fast links */
+	bool reaches_quorum;            /* those and this node are a quorum */
+};
+
+const struct probe_result *link_probe_result(const struct requests *);
+
+#endif

@@ -1,0 +1,253 @@
+/* slow_leader: see slow_leader.h.  The heartbeats cause enough turns, so the class needs no deadline. */
+#include "lib/node/requests/slow_leader.h"
+#include "lib/base/clock.h"
+#include "lib/base/err.h"
+#include "lib/node/requests/backlog.h"
+#include "lib/node/requests/preference.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+	HEARTBEAT_BYTES = 300,          /* they bypass the measurement of the links */
+	PAUSE_PERIODS_MAX = 8,
+	INPUT_SAMPLES = 16,
+};
+
+/* Sets of members have one bit per position in `members`. */
+struct survey {
+	uint64_t number, rate;
+	uint64_t end_ns;                /* 0: none is running */
+	struct members members;
+	uint64_t voters, self, awaited;
+	uint64_t fast[MEMBERS_MAX];     /* by position: the follower itself and the voters behind its fast links, or 0 */
+};
+
+struct slow_leader {
+	uint64_t epoch;
+	struct survey survey;
+	uint64_t next_survey_ns, pause_ns;
+	struct {
+		char sender[WIRE_NAME_BYTES_MAX + 1];
+		uint64_t rate, received_ns;
+	} complaint;
+	char failed[WIRE_NAME_BYTES_MAX + 1];   /* the target of the last transfer, which has failed if this node still leads */
+	double input_share;             /* a moving average of the heartbeats at which this node had unread input */
+	uint64_t input_sampled_ns;
+};
+
+uint64_t slow_leader_faster_rate(const struct requests *r, uint64_t rate)
+{
+	return (rate + HEARTBEAT_BYTES * UINT64_C(1'000'000'000) / r->env->options->heartbeat_ns) / 2 * 3;
+}
+
+uint64_t slow_leader_next_pause_ns(const struct requests *r, uint64_t pause_ns)
+{
+	return earlier(later(2 * pause_ns, backlog_period_ns(r)), PAUSE_PERIODS_MAX * backlog_period_ns(r));
+}
+
+/* --- Messages --- */
+
+bool slow_leader_surveys(const struct requests *r)
+{
+	return r->slow_leader->survey.end_ns && r->view->leads && r->slow_leader->epoch == r->view->epoch;
+}
+
+void slow_leader_put_survey(const struct requests *r, struct buf *b)
+{
+	const struct survey *v = &r->slow_leader->survey;
+
+	if (!slow_leader_surveys(r))
+		return;
+	wire_put_unless_zero(b, "survey", v->number);
+	wire_put_unless_zero(b, "rate", v->rate);
+}
+
+void slow_leader_receive_result(struct requests *r, struct wire_text sender, uint64_t survey, uint64_t rate,
+				const struct wire_value *fast)
+{
+	struct slow_leader *s = r->slow_leader;
+	struct survey *v = &s->survey;
+
+	if (!survey) {
+		snprintf(s->complaint.sender, sizeof(s->complaint.sender), "%.*s", (int)sender.len, sender.p);
+		s->complaint.rate = rate;
+		s->complaint.received_ns = r->env->now_ns;
+		return;
+	}
+	for (uint32_t i = 0; i < v->members.count && v->end_ns && survey == v->number && rate == v->rate; i++) {
+		if (!wire_text_is(sender, v->members.member[i].name))
+			continue;
+		v->awaited &= ~(UINT64_C(1) << i);
+		v->fast[i] = members_parse_set(&v->members, fast) | UINT64_C(1) << i;
+	}
+}
+
+/* --- The survey --- */
+
+/* A leader that is short of processor time also has congested links, and every idle follower would seem faster. */
+static void sample_input(struct requests *r)
+{
+	struct slow_leader *s = r->slow_leader;
+
+	if (r->env->now_ns - s->input_sampled_ns < r->env->options->heartbeat_ns)
+		return;
+	s->input_share += ((r->view->backlogged_ns > s->input_sampled_ns) - s->input_share) / INPUT_SAMPLES;
+	s->input_sampled_ns = r->env->now_ns;
+}
+
+static bool has_complaint(const struct requests *r)
+{
+	const struct slow_leader *s = r->slow_leader;
+
+	return s->complaint.received_ns && r->env->now_ns - s->complaint.received_ns < 2 * backlog_period_ns(r);
+}
+
+/* Returns the rate that a successor must reach, or 0 if there is no reason for one. */
+static uint64_t wanted_rate(const struct requests *r)
+{
+	if (r->slow_leader->input_share > 0.5)
+		return 0;
+	if (backlog_is_overloaded(r))
+		return slow_leader_faster_rate(r, backlog_rate(r));
+	return has_complaint(r) ? later(r->slow_leader->complaint.rate, backlog_rate(r)) : 0;
+}
+
+static void start_survey(struct requests *r, uint64_t rate)
+{
+	struct survey *v = &r->slow_leader->survey;
+	struct standing standing;
+
+	consensus_standing(r->consensus, &standing);
+	*v = (struct survey){
+		.number = v->number + 1, .rate = earlier(rate, WIRE_NUMBER_MAX), .members = standing.members,
+		.end_ns = r->env->now_ns + backlog_period_ns(r) + 2 * r->env->options->election_max_ns,
+	};
+	for (uint32_t i = 0; i < v->members.count; i++) {
+		v->voters |= (uint64_t)v->members.member[i].voter << i;
+		v->self |= (uint64_t)env_is_self(r->env, v->members.member[i].name) << i;
+		v->awaited |= (uint64_t)consensus_voter_replies(r->consensus, &standing, i) << i;
+	}
+}
+
+/* --- The successor --- */
+
+/* After a complaint, the successor must also be of help to the follower that has complained. */
+static bool serves_better(const struct requests *r, uint32_t position)
+{
+	const struct slow_leader *s = r->slow_leader;
+	const struct survey *v = &s->survey;
+	const struct member *complainer = members_find(&v->members, s->complaint.sender);
+
+	if (!consensus_is_quorum(r->consensus, v->fast[position] & v->voters, v->voters))
+		return false;
+	return backlog_is_overloaded(r) || (complainer && v->fast[complainer - v->members.member] >> position & 1);
+}
+
+struct merit {
+	uint64_t criterion[5];          /* the most important first; more is better */
+};
+
+static struct merit merit_of(const struct requests *r, const struct standing *standing, uint32_t position)
+{
+	const struct slow_leader *s = r->slow_leader;
+	const char *name = s->survey.members.member[position].name;
+	const struct member *now = members_find(&standing->members, name);
+
+	return (struct merit){ {
+		strcmp(name, s->failed) != 0,
+		(uint64_t)__builtin_popcountll(s->survey.fast[position] & ~s->survey.self),
+		!consensus_is_slow(r->consensus, name),
+		preference_priority_of(r, name),
+		now ? standing->match[now - standing->members.member] : 0,
+	} };
+}
+
+static bool exceeds(struct merit a, struct merit b)
+{
+	for (size_t i = 0; i < sizeof(a.criterion) / sizeof(*a.criterion); i++)
+		if (a.criterion[i] != b.criterion[i])
+			return a.criterion[i] > b.criterion[i];
+	return false;
+}
+
+/* Returns MEMBERS_MAX if no follower serves better. */
+static uint32_t best_successor(const struct requests *r)
+{
+	uint32_t best = MEMBERS_MAX;
+	struct standing standing;
+
+	consensus_standing(r->consensus, &standing);
+	for (uint32_t i = 0; i < r->slow_leader->survey.members.count; i++)
+		if (serves_better(r, i) && (best == MEMBERS_MAX || exceeds(merit_of(r, &standing, i), merit_of(r, &standing, best))))
+			best = i;
+	return best;
+}
+
+/* The core refuses some targets, such as a Paxos node without the proposer role. */
+static void give_way(struct requests *r)
+{
+	struct slow_leader *s = r->slow_leader;
+
+	for (uint32_t i; (i = best_successor(r)) != MEMBERS_MAX; s->survey.fast[i] &= UINT64_C(1) << i) {
+		const char *name = s->survey.members.member[i].name;
+
+		if (!consensus_give_way(r->consensus, name))
+			continue;
+		snprintf(s->failed, sizeof(s->failed), "%s", name);
+		if (!r->env->options->quiet)
+			warn("node '%s' is transferring leadership: its links cannot carry the load, and those of '%s' are faster",
+			     r->env->id, name);
+		return;
+	}
+}
+
+/* The leader's links may have become faster during the survey. */
+static void finish_survey(struct requests *r)
+{
+	struct slow_leader *s = r->slow_leader;
+	uint64_t rate = wanted_rate(r);
+
+	s->survey.end_ns = 0;
+	s->pause_ns = slow_leader_next_pause_ns(r, s->pause_ns);
+	s->next_survey_ns = r->env->now_ns + s->pause_ns;
+	if (rate && rate / 9 * 8 <= s->survey.rate && !view_hands_over(r->view))
+		give_way(r);
+}
+
+/* --- The class --- */
+
+static struct queue *open_class(struct requests *r)
+{
+	r->slow_leader = must_calloc(1, sizeof(*r->slow_leader));
+	return nullptr;
+}
+
+static void close_class(struct requests *r)
+{
+	free(r->slow_leader);
+}
+
+static void turn(struct requests *r)
+{
+	struct slow_leader *s = r->slow_leader;
+	uint64_t now_ns = r->env->now_ns, rate;
+
+	if (!r->view->leads)
+		return;
+	if (s->epoch != r->view->epoch)
+		*s = (struct slow_leader){ .epoch = r->view->epoch, .input_sampled_ns = now_ns };
+	sample_input(r);
+	if (r->view->draining && backlog_is_excessive(r) && consensus_is_replaceable(r->consensus)) {
+		consensus_resign(r->consensus);
+	} else if (s->survey.end_ns) {
+		if (!s->survey.awaited || now_ns >= s->survey.end_ns)
+			finish_survey(r);
+	} else if (now_ns >= s->next_survey_ns && !view_hands_over(r->view) && (rate = wanted_rate(r))) {
+		if (now_ns - s->next_survey_ns > s->pause_ns)
+			s->pause_ns = 0;
+		start_survey(r, rate);
+	}
+}
+
+const struct wait_class slow_leader_class = { .open = open_class, .close = close_class, .turn = turn };

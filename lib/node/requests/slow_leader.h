@@ -1,0 +1,38 @@
+/*
+ * slow_leader: a leader whose links cannot carry the load gives way to a voter with faster ones.
+ *
+ * Terms:
+ *     survey          the leader asks its followers to probe their links (link_probe.h), at one and a half times its own rate
+ *     complaint       a follower's link to the leader is overloaded (backlog.h), and its links to a quorum have proved faster
+ *     slow            a node that has recently given way (consensus/successor.h)
+ *
+ * An overload or a complaint starts a survey.  The leader then transfers the leadership to the follower with the most fast links,
+ * if those reach a quorum.  Otherwise it repeats the survey after a pause.  follower_links.h is the followers' side.
+ *
+ * A transfer drains the backlog first.  If that is excessive, the leader resigns instead, and its writes fail as indefinite.
+ *
+ * The field `links` travels in the messages of the protocol:
+ *
+ *     {"survey":3,"rate":166000}                      from the leader; the rate is in bytes per second
+ *     {"survey":3,"rate":166000,"fast":["n1"]}        the result, from a follower; a complaint has no survey
+ *     {"slow":true}                                   from a slow node, beside any of the others
+ *
+ * Invariant: while no link is overloaded, this module adds nothing to a message and starts no transfer.
+ */
+#ifndef NODE_REQUESTS_SLOW_LEADER_H
+#define NODE_REQUESTS_SLOW_LEADER_H
+
+#include "lib/node/requests/wait_class.h"
+
+/* The rate that another node's links must carry, in order to be clearly faster than links of this rate. */
+uint64_t slow_leader_faster_rate(const struct requests *, uint64_t rate);
+/* The pause after a fruitless survey or probe.  Pass the previous pause, or 0 for the first. */
+uint64_t slow_leader_next_pause_ns(const struct requests *, uint64_t pause_ns);
+bool slow_leader_surveys(const struct requests *);
+/* Appends the fields of the running survey, each after a comma. */
+void slow_leader_put_survey(const struct requests *, struct buf *);
+/* Handles a follower's result or complaint. */
+void slow_leader_receive_result(struct requests *, struct wire_text sender, uint64_t survey, uint64_t rate,
+				const struct wire_value *fast);
+
+#endif

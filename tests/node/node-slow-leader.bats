@@ -1,0 +1,152 @@
+#!/usr/bin/env bats
+# A leader whose links cannot carry the load, in virtual time: its backlog, its transfers, and when it gives way.
+# bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
+# inputs: $NODE netfault
+# shellcheck disable=SC2034 # links.bash reads node_options
+
+load links.bash
+
+SLOW_UPLINK=(--delay 1ms --link 'n1>n*:rate=1mbit')
+ALL_SLOW=(--delay 1ms --rate 1mbit)
+
+# overload START END NODE: 1.6 Mbit/s of writes.
+overload() {
+	writes "$1" 100 $((($2 - $1) / 100)) "$3" 20000
+}
+
+# in_order: sorts the requests by their time.
+in_order() {
+	sort -s -t : -k 2,2n
+}
+
+small_write() {
+	request "$1" "$2" '"type":"write","key":"small","value":1'
+}
+
+# reply TIME: prints the text of the error, or else the type, of the reply to the client `admin`.
+reply() {
+	jq -r --argjson id "$1" 'select(.dest == "admin").body | select(.in_reply_to == $id) | .text // .type' replies
+}
+
+# elections: since n1 has become the leader.
+elections() {
+	jq -s 'map(select(.src == "n2").body | .term // .ballot[0]) | last - first' statuses
+}
+
+count_replies() {
+	grep '"dest":"writer"' replies | grep -c "$1"
+}
+
+@test "a leader with a slow uplink gives way without failing a write" {
+	{ overload 5000 12000 n2; small_write 11001 n2; } | in_order | simulate 12000 "${SLOW_UPLINK[@]}"
+	assert_equal "$(reply 11001)" write_ok
+	assert_all_writes_succeed
+	assert_equal "$(elections)" 1
+	assert grep -q "'n1' is transferring leadership: its links cannot carry the load" log
+	assert grep -q "stepped down: leadership was transferred to a node with faster links" log
+}
+
+@test "a leader with a slow downlink gives way after a follower's complaint" {
+	{ overload 5000 13000 n2; small_write 12001 n2; } | in_order | simulate 13000 --delay 1ms --link 'n*>n1:rate=1mbit'
+	assert_equal "$(reply 12001)" write_ok
+	assert_equal "$(elections)" 1
+}
+
+@test "a follower with a slow uplink causes no handover, and limits what it forwards" {
+	{ overload 5000 17000 n3; small_write 16001 n2; } | in_order | simulate 17000 --delay 1ms --link 'n3>n*:rate=1mbit'
+	assert_equal "$(reply 16001)" write_ok
+	assert_no_election n1 n2
+	assert grep -q "link of node 'n3' to the leader" replies
+}
+
+@test "the successor is the voter with fast links, not the most up-to-date one" {
+	overload 5000 13000 n1 | simulate 13000 --delay 1ms --link 'n1>n2:rate=1100kbit' --link 'n1>n3:rate=1mbit' --link 'n2>n*:rate=1mbit'
+	assert_equal "$(last_status n2 .leader) $(elections)" '"n3" 1'
+}
+
+@test "a slow leader gives way although the third voter is down" {
+	echo '{"at":"4.5s","type":"crash","node":"n3"}' >faults
+	overload 5000 13000 n2 | simulate 13000 "${SLOW_UPLINK[@]}" --plan faults
+	assert_equal "$(last_status n2 .leader) $(elections)" '"n2" 1'
+}
+
+@test "with equally slow links the leader stays, and refuses what it cannot replicate within the request timeout" {
+	{ overload 5000 20000 n1; small_write 20001 n1; } | in_order | simulate 25000 "${ALL_SLOW[@]}"
+	assert_no_election n1 n2 n3
+	assert_equal "$(reply 20001)" write_ok
+	assert [ "$(count_replies '"code":11,.*"reason":"busy"')" -gt 20 ]
+	assert_equal "$(($(count_replies '"busy"') + $(count_replies write_ok)))" 150
+	assert_equal "$(last_status n1 .keys)" "$(($(count_replies write_ok) + 1))"
+}
+
+@test "a burst on idle slow links is limited too" {
+	writes 5000 1 200 n1 20000 | simulate 11000 "${ALL_SLOW[@]}"
+	assert_equal "$(($(count_replies '"busy"') + $(count_replies write_ok)))" 200
+	assert [ "$(count_replies write_ok)" -ge 15 ]
+}
+
+@test "a large write is admitted under overload" {
+	{ overload 5000 15000 n1; writes 14001 0 1 n1 800000; } | in_order | simulate 26000 "${ALL_SLOW[@]}"
+	assert grep -q '"write_ok","in_reply_to":14001' replies
+}
+
+@test "one large write beside a moderate load causes no handover" {
+	{ writes 5000 100 150 n2 2000; writes 5001 0 1 n2 1000000; } | in_order | simulate 21000 "${SLOW_UPLINK[@]}"
+	assert_all_writes_succeed
+	assert_no_election n1 n2 n3
+}
+
+@test "a transfer completes under overload, and reads continue meanwhile" {
+	{
+		overload 5000 16000 n1
+		request 12001 n3 '"type":"transfer","to":"n2"'
+		request 13001 n3 '"type":"read","key":5000'
+	} | in_order | simulate 17000 "${ALL_SLOW[@]}"
+	assert_equal "$(reply 12001) $(elections)" 'transfer_ok 1'
+	assert_equal "$(grep -o -E '"(read|transfer)_ok"' replies | tail -n 2 | xargs)" 'read_ok transfer_ok'
+	assert_equal "$(count_replies '"code":0')" 0
+}
+
+@test "a transfer abandons a backlog that takes much longer than the request timeout" {
+	{
+		writes 5000 1 2 n1 1500000
+		request 5100 n1 '"type":"transfer","to":"n3"'
+	} | simulate 9000 "${ALL_SLOW[@]}"
+	assert_equal "$(reply 5100) $(last_status n2 .leader)" 'transfer_ok "n3"'
+	assert grep -q "its links are too slow to deliver the waiting writes" log
+}
+
+@test "small writes that overload equal links of 500 kbit/s cause no election" {
+	{ writes 5000 20 400 n1 1000; writes 5010 20 400 n2 1000; } | in_order | simulate 13000 --delay 1ms --rate 500kbit
+	assert_no_election n1 n2 n3
+}
+
+@test "a transfer to a follower that cannot catch up fails soon, and writes continue" {
+	{
+		writes 5000 100 40 n1 50000
+		request 9001 n1 '"type":"transfer","to":"n3"'
+		small_write 9002 n1
+	} | simulate 10000 --delay 1ms --link 'n1>n3:rate=1mbit'
+	assert_equal "$(reply 9001), $(reply 9002)" 'the leadership transfer timed out, write_ok'
+}
+
+@test "a node that has given way is not elected when its successor crashes" {
+	for seed in 1 2 3; do
+		echo '{"at":"10s","type":"crash","node":"n2"}' >faults
+		{ overload 5000 7500 n2; request 9500 n3 '"type":"transfer","to":"n2"'; } |
+			simulate 13000 "${SLOW_UPLINK[@]}" --plan faults --seed $seed
+		assert grep -q "transferred to a node with faster links" log
+		assert_equal "$(last_status n3 .leader)" '"n3"'
+	done
+}
+
+@test "a preferred node that is too slow stays away during the load, and returns after it" {
+	# shellcheck disable=SC2016 # the node's shell expands it
+	printf '#!/bin/sh\nexec %s --priority "$([ "$1" = n1 ] && echo 5 || echo 0)"\n' "$NODE" >preferred
+	chmod +x preferred
+	node_options=('{id}')
+	{ overload 5000 25000 n2; statuses 25001; } | NODE=$PWD/preferred simulate 35000 "${SLOW_UPLINK[@]}"
+	assert_all_writes_succeed
+	assert_equal "$(grep '"in_reply_to":25001' statuses | jq -r '.body.followers.n1.obstacle // empty')" not_ready
+	assert_equal "$(last_status n2 .leader) $(elections)" '"n1" 2'
+}
