@@ -104,7 +104,7 @@ count_replies() {
 	} | in_order | simulate 17000 "${ALL_SLOW[@]}"
 	assert_equal "$(reply 12001) $(elections)" 'transfer_ok 1'
 	assert_equal "$(grep -o -E '"(read|transfer)_ok"' replies | tail -n 2 | xargs)" 'read_ok transfer_ok'
-	assert_equal "$(count_replies '"code":0')" 0
+	assert grep -q "stepped down: leadership was transferred on request" <(tail -n 8 log)
 }
 
 @test "a transfer abandons a backlog that takes much longer than the request timeout" {

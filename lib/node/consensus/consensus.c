@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+enum { RETURNED_BYTES = 64 << 10 };
+
 /* The texts of permanent refusals.  Other refusals depend on which node leads, or on timing. */
 static const char *const permanent[REFUSALS] = {
 	[REFUSED_NO_SUCH_MEMBER] = "the named node is not a voter",
@@ -102,11 +104,25 @@ static void cancel_messages_of_past_term(struct consensus *c, const struct progr
 	snprintf(c->lane.proposer, sizeof(c->lane.proposer), "%s", progress->proposer);
 }
 
+/* A former leader returns the forwards of its epoch, so that they need not fail.  That is worth a short wait for its link. */
+static void cancel_long_forwards(struct consensus *c)
+{
+	struct flow_load load = outbox_link_load(c->outbox, c->lane.leader, LANE_FORWARDS);
+
+	if (load.unsent > later(link_bytes_in(load.rate, c->env->options->request_timeout_ns / 2), RETURNED_BYTES))
+		outbox_cancel(c->outbox, c->lane.leader, LANE_FORWARDS);
+}
+
 /* A leader ignores the forwards of other epochs, and needs no further promise. */
 static void cancel_messages_for_past_leader(struct consensus *c, const struct stepped *step)
 {
 	if (step->epoch != c->view.epoch)
-		outbox_cancel(c->outbox, nullptr, LANE_FORWARDS);
+		cancel_long_forwards(c);
+	if (*step->leader && step->epoch != c->lane.leader_epoch) {
+		snprintf(c->lane.leader, sizeof(c->lane.leader), "%s", step->leader);
+		c->lane.leader_epoch = step->epoch;
+		outbox_cancel(c->outbox, step->leader, LANE_FORWARDS);
+	}
 	if (*step->leader && !c->lane.has_leader && !step->leads)
 		outbox_cancel(c->outbox, nullptr, LANE_ENTRIES);
 	c->lane.has_leader = *step->leader;

@@ -29,8 +29,13 @@ struct consensus {
 	struct outcome outcome;         /* of the last step */
 	struct consensus_view view;
 
-	/* The term for which LANE_ENTRIES holds messages. */
-	struct { uint64_t term; char proposer[WIRE_NAME_BYTES_MAX + 1]; bool has_leader; } lane;
+	struct {
+		uint64_t term;          /* for which LANE_ENTRIES holds messages */
+		char proposer[WIRE_NAME_BYTES_MAX + 1];
+		bool has_leader;
+		uint64_t leader_epoch;  /* for which LANE_FORWARDS holds messages */
+		char leader[WIRE_NAME_BYTES_MAX + 1];
+	} lane;
 
 	struct founding founding;
 	struct initial_members initial;

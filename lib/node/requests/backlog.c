@@ -299,7 +299,8 @@ bool backlog_is_excessive(const struct requests *r)
 {
 	const struct backlog *b = r->backlog;
 
-	return backlog_is_measured(r) && b->bytes - b->largest > later(b->limit / 3 * 4, LIMIT_MIN);
+	return backlog_is_measured(r) &&
+	       b->bytes - b->largest > later(link_bytes_in(backlog_rate(r), r->env->options->request_timeout_ns), 2 * LIMIT_MIN);
 }
 
 /* --- The class --- */
