@@ -168,12 +168,19 @@ static bool others_can_readmit(const struct node *n)
 	return n->bit & members() && !n->lost && is_quorum(latest()->voters, whole_nodes() & ~set.far);
 }
 
+/* A program that restarts has lost its state, so the node cannot replace the snapshot from memory. */
+static bool program_lacks_snapshot(const struct node *n, const char *errors)
+{
+	if (!set.machine)
+		return false;
+	return (n->deleted && strstr(errors, strerror(ENOENT))) || (world.program_faults && strstr(errors, ".snapshot'"));
+}
+
 void repair_follow_advice(struct node *n, const char *errors)
 {
 	bool names_command = strstr(errors, ASIDE_MARKER "`");
-	bool lacks_snapshot = set.machine && n->deleted && strstr(errors, strerror(ENOENT));     /* for a restart of its program */
 
-	if (n->report.serves && !lacks_snapshot && !names_command && !strstr(errors, "is not applied yet") &&
+	if (n->report.serves && !program_lacks_snapshot(n, errors) && !names_command && !strstr(errors, "is not applied yet") &&
 	    !strstr(errors, "does not provide snapshots"))
 		found("a running node does not repair itself", "%s: %s", n->name, process_gist(errors));
 	if (names_command)
