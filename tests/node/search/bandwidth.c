@@ -10,6 +10,7 @@ static struct queue {
 } queues[NODES][NODES];
 
 static nodeset shared_uplinks;
+static bool has_throttled;
 
 static struct queue *queue_of(const struct node *from, const struct node *to)
 {
@@ -40,6 +41,11 @@ static uint64_t queued_bytes(const struct queue *q)
 bool bandwidth_is_limited(const struct node *from, const struct node *to)
 {
 	return set.rate_kbit || queue_of(from, to)->throttled_ns > world.now_ns;
+}
+
+bool bandwidth_has_been_limited(void)
+{
+	return set.rate_kbit || has_throttled;
 }
 
 uint64_t bandwidth_delay_ns(const struct node *from, const struct node *to)
@@ -75,6 +81,7 @@ uint64_t bandwidth_enqueue(const struct node *from, const struct node *to, uint6
 
 void bandwidth_throttle(nodeset from, nodeset to, uint64_t ns, uint64_t kbit)
 {
+	has_throttled |= from;
 	EACH_NODE(a, from)
 		EACH_NODE(b, to) {
 			queue_of(a, b)->throttled_ns = world.now_ns + ns;

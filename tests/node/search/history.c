@@ -309,6 +309,8 @@ void history_witness(struct node *n, char *line)
 		found("pages of registers do not fit together", "at %s", n->name);
 	} else if (!strcmp(line, "transfers")) {
 		members_hand_over(n, text);
+	} else if (!strcmp(line, "yields")) {
+		members_judge_yielding(n, text);
 	} else {
 		uint64_t at = next_number(&text);
 

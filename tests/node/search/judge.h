@@ -278,6 +278,8 @@ void quorums_settle(void);
 void judge_transfer(const struct call *);
 /* A leader has started a transfer to this node. */
 void members_hand_over(const struct node *leader, const char *to);
+/* The same, because the leader has found its links too slow. */
+void members_judge_yielding(const struct node *leader, const char *to);
 void members_settle(void);
 
 void judge_watch(struct node *, const char *client, json_t *body);

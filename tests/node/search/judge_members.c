@@ -26,15 +26,20 @@ void judge_transfer(const struct call *c)
 
 void members_hand_over(const struct node *leader, const char *to)
 {
-	/* judge_unequal.c checks the handovers of weak nodes. */
-	if (unequal_was_weak(leader, 0))
-		return;
 	/* A transfer to a higher priority needs no request. */
 	EACH_NODE(n, nodes_in(json_pack("[s]", to)))
 		if (priority_of(n) > priority_of(leader))
 			return;
 	MUST_RESERVE(hand_overs, hand_over_room, hand_over_count + 1);
 	hand_overs[hand_over_count++] = (struct hand_over){ text_of("%s", to), world.now_ns };
+}
+
+/* judge_unequal.c has stricter rules for its stage. */
+void members_judge_yielding(const struct node *leader, const char *to)
+{
+	if (!bandwidth_has_been_limited())
+		found("a leader gives way although no link has been slow", "%s to %s at %" PRIu64 " us", leader->name, to,
+		      world.now_ns / 1000);
 }
 
 /* The time until which a request can take effect. */

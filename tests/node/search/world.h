@@ -173,6 +173,8 @@ void quiet_for(uint64_t ns);
 /* How long a link of this rate takes to send the bytes. A rate of 0 is unlimited. */
 uint64_t bandwidth_time_ns(uint64_t bytes, uint64_t kbit);
 bool bandwidth_is_limited(const struct node *from, const struct node *to);
+/* True if any link has had a limit so far. */
+bool bandwidth_has_been_limited(void);
 /* True if the link has had no limit and no queue since this time. */
 bool bandwidth_is_free(const struct node *from, const struct node *to, uint64_t since_ns);
 /* The time that the queued lines still need. */

@@ -5,6 +5,7 @@
  *     !loaded INDEX STATE-HASH       the state is that of a snapshot
  *     !opened LAST                   the directory is read, and its log ends at this index
  *     !transfers NAME                the leader starts to hand over to a node that a request has named
+ *     !yields NAME                   the leader starts to hand over to this node, because its own links are too slow
  *     !repeats NAME-HASH             the pages of one transfer of registers have a name twice
  *     !queued HASH                   a message waits in a lane, and may leave in fragments
  *     !joined HASH                   fragments have formed a message
@@ -31,6 +32,8 @@ WRAP(load_begin);
 WRAP(kv_apply_batch);
 WRAP(notify_ready);
 WRAP(consensus_step);
+WRAP(consensus_give_way);
+WRAP(consensus_watch_transfer);
 WRAP(paxos_pages_receive);
 WRAP(session_enter_stamped);
 WRAP(flow_lane_push);
@@ -43,6 +46,7 @@ WRAP(huge_pages_stop);
 static struct node *node;
 static const struct machine *machine;
 static bool entered;
+static bool is_own_transfer;            /* a transfer that starts now has no request of its own */
 static uint64_t last_gap;
 
 static uint64_t state_hash(void *m)
@@ -176,9 +180,29 @@ const struct outcome *wrap_consensus_step(struct consensus *c, const struct even
 		report.persisted = MAX(report.persisted, MAX(e->index, last_gap));
 		report.durable_bytes = c->env->counters->flushed_bytes;
 	}
-	if (e->kind == EVENT_TRANSFER && *e->name && !outcome->refused)
+	if (e->kind == EVENT_TRANSFER && *e->name && !outcome->refused && !is_own_transfer)
 		buf_printf(&output, "!transfers %s\n", e->name);
 	return outcome;
+}
+
+bool wrap_consensus_give_way(struct consensus *c, const char *name)
+{
+	bool has_started;
+
+	is_own_transfer = true;
+	has_started = real_consensus_give_way(c, name);
+	is_own_transfer = false;
+	if (has_started)
+		buf_printf(&output, "!yields %s\n", name);
+	return has_started;
+}
+
+/* The end of a drain continues a transfer that has been reported already. */
+void wrap_consensus_watch_transfer(struct consensus *c)
+{
+	is_own_transfer = true;
+	real_consensus_watch_transfer(c);
+	is_own_transfer = false;
 }
 
 /* The hashes of the names that a transfer has had so far. */
