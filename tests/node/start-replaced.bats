@@ -63,6 +63,16 @@ replace_n3() {
 	assert_output precious
 }
 
+@test "a node that restarts just after it has left refuses a join immediately, so that kv sends it to a member" {
+	script <<-'.'
+		start -n 2 -- $NODE --data {id}
+		kv put a precious && kv transfer n1 && kv leave n1 && kv net restart n1
+		kv -t 2s --to n1 join n1
+		kv -t 5s join n1 && kv --to n1 get a
+	.
+	assert_output --regexp $'not a member.*\nprecious$'
+}
+
 @test "kv net start still refuses the directory of another cluster" {
 	script <<-'.'
 		start -n n4,n5 -- $NODE --data {id}

@@ -106,13 +106,22 @@ bool wait_refuse_if_full(struct requests *r, const struct origin *from, struct w
 	return !load_is_within(total, &r->limit) && refuse_unless_reserved(r, from, body.len, total);
 }
 
+/* A removed node that restarts may never learn that its removal is committed, because no leader contacts it. */
+static bool is_in_both_configurations(const struct requests *r)
+{
+	struct standing newest;
+
+	consensus_standing(r->consensus, &newest);
+	return members_find(&newest.members, r->env->id) && consensus_membership(r->consensus, r->env->id) != NOT_A_MEMBER;
+}
+
 bool wait_refuse_if_outside(struct requests *r, const struct origin *from)
 {
 	if (from->forward || *r->view->leader)
 		return false;
 	if (consensus_is_outsider(r->consensus))
 		outbox_reply_failure(r->outbox, from, consensus_founding_obstacle(r->consensus), nullptr, 0);
-	else if (consensus_membership(r->consensus, r->env->id) == NOT_A_MEMBER)
+	else if (!is_in_both_configurations(r))
 		outbox_reply_unavailable(r->outbox, from, REASON_NOT_MEMBER, ERROR_NOT_MEMBER);
 	else
 		return false;
