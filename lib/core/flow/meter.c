@@ -3,24 +3,24 @@
 
 static const uint64_t PERIOD_NS = 200'000'000;
 
-void flow_meter_add(struct flow_meter *m, uint64_t bytes, uint64_t now_ns)
+void flow_meter_add(struct flow_meter *m, uint64_t amount, uint64_t now_ns)
 {
 	uint64_t period = now_ns / PERIOD_NS;
 
 	for (uint64_t age = 0; age < FLOW_METER_PERIODS && m->period + age < period; age++)
-		m->bytes[(period - age) % FLOW_METER_PERIODS] = 0;
+		m->sum[(period - age) % FLOW_METER_PERIODS] = 0;
 	m->period = period;
-	m->bytes[period % FLOW_METER_PERIODS] += bytes;
-	m->total += bytes;
+	m->sum[period % FLOW_METER_PERIODS] += amount;
+	m->total += amount;
 }
 
 uint64_t flow_meter_rate(const struct flow_meter *m, uint64_t now_ns)
 {
 	struct flow_meter current = *m;
-	uint64_t bytes = 0, span_ns = (FLOW_METER_PERIODS - 1) * PERIOD_NS + now_ns % PERIOD_NS;
+	uint64_t sum = 0, span_ns = (FLOW_METER_PERIODS - 1) * PERIOD_NS + now_ns % PERIOD_NS;
 
 	flow_meter_add(&current, 0, now_ns);
 	for (unsigned i = 0; i < FLOW_METER_PERIODS; i++)
-		bytes += current.bytes[i];
-	return (uint64_t)((double)bytes * 1e9 / (double)span_ns);
+		sum += current.sum[i];
+	return (uint64_t)((double)sum * 1e9 / (double)span_ns);
 }

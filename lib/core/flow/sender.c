@@ -10,13 +10,14 @@
 static const uint64_t SECOND_NS = 1000000000;
 static const uint64_t PACE_SLACK_NS = 2000000;  /* the caller's timers may be this late */
 
-enum { BACKLOG_WINDOWS_MIN = 8 };
+enum { BACKLOG_WINDOWS_MIN = 8, SATURATED_PERCENT = 88 };
 
 struct flow_sender {
 	struct flow *flow;
 	struct flow_lane lane[FLOW_LANES];
 	struct flow_stream stream;
-	struct flow_meter meter;
+	struct flow_meter delivered, waited;    /* bytes, and the time in which messages have waited */
+	uint64_t waiting_ns;            /* since when they wait, as far as that is not counted yet; 0: none does */
 	uint64_t gate;
 
 	uint64_t now_ns;                /* of the last pass_time */
@@ -156,7 +157,7 @@ unsigned flow_sender_ack(struct flow_sender *s, const struct flow_ack *ack, uint
 	}
 	stream->receiver = ack->receiver;
 	lanes = flow_stream_ack(stream, ack, now_ns);
-	flow_meter_add(&s->meter, stream->delivered - delivered, now_ns);
+	flow_meter_add(&s->delivered, stream->delivered - delivered, now_ns);
 	/* The interval may come from a round trip that included a pause of the peer. */
 	s->pace_ns = MIN(s->pace_ns, now_ns + stream->window.last_ns);
 	for (unsigned i = 0; i < FLOW_LANES; i++) {
@@ -341,17 +342,26 @@ static void give_up_on_silence(struct flow_sender *s, uint64_t now_ns)
 
 bool flow_sender_next(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
 {
+	bool has_output;
+
 	s->deadline_ns = UINT64_MAX;
 	if (s->returned) {
 		free(s->returned);
 		s->returned = nullptr;
 	}
+	if (s->waiting_ns) {
+		flow_meter_add(&s->waited, now_ns - s->waiting_ns, now_ns);
+		s->waiting_ns = 0;
+	}
 	if (!flow_stream_span(&s->stream) && !has_waiting(s) && !needs_probe(s))
 		return false;
 	pass_time(s, now_ns);
 	give_up_on_silence(s, now_ns);
-	return next_unloaded_probe(s, now_ns, out) || next_repetition(s, now_ns, out) || next_probe(s, now_ns, out) ||
-	       next_message(s, now_ns, out);
+	has_output = next_unloaded_probe(s, now_ns, out) || next_repetition(s, now_ns, out) || next_probe(s, now_ns, out) ||
+		     next_message(s, now_ns, out);
+	if (has_waiting(s))
+		s->waiting_ns = now_ns;
+	return has_output;
 }
 
 uint64_t flow_sender_deadline(const struct flow_sender *s)
@@ -385,8 +395,14 @@ uint64_t flow_sender_progress_ns(const struct flow_sender *s, unsigned lane)
 
 struct flow_load flow_sender_load(const struct flow_sender *s, unsigned lane, uint64_t now_ns)
 {
-	struct flow_load load = { .delivered = s->meter.total, .rate = flow_meter_rate(&s->meter, now_ns), .unsent = s->lane[lane].unsent };
+	uint64_t waited_ns = flow_meter_rate(&s->waited, now_ns) + (s->waiting_ns ? now_ns - s->waiting_ns : 0);
+	struct flow_load load = {
+		.delivered = s->delivered.total, .rate = flow_meter_rate(&s->delivered, now_ns),
+		.is_saturated = waited_ns >= SECOND_NS / 100 * SATURATED_PERCENT, .unsent = s->lane[lane].unsent,
+	};
 
+	if (s->lane[lane].waiting.head)
+		load.first = s->lane[lane].waiting.head->len;
 	for (const struct flow_copy *m = s->lane[lane].waiting.head; m; m = m->next)
 		load.largest = MAX(load.largest, m->len - m->sent);
 	return load;

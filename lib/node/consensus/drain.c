@@ -29,18 +29,21 @@ static uint32_t find_target(const struct consensus *c, const struct standing *st
 }
 
 /* If the commit has taken long, the disks may be slow, and the target gets as long for its own flush. */
-static bool catches_up(const struct consensus *c, const char *name, uint64_t backlog)
+static bool catches_up(struct consensus *c, const char *name, uint64_t backlog)
 {
 	const struct node_options *options = c->env->options;
-	const struct drain *d = &c->drain;
+	struct flow_load load = outbox_link_load(c->outbox, name, LANE_ENTRIES);
+	struct drain *d = &c->drain;
 	uint64_t now_ns = c->env->now_ns, moved_ns = later(d->moved_ns, outbox_entries_delivered_ns(c->outbox, name));
 	uint64_t end_ns = d->committed_ns + options->request_timeout_ns;
 
+	d->longest = later(d->longest, load.first);
 	if (!d->committed_ns)
 		return now_ns - later(moved_ns, d->started_ns) < options->request_timeout_ns;
 	if (now_ns >= end_ns || now_ns - moved_ns >= later(options->election_max_ns, d->committed_ns - d->started_ns))
 		return false;
-	return backlog <= link_bytes_in(outbox_link_load(c->outbox, name, LANE_ENTRIES).rate, end_ns - now_ns);
+	/* The backlog includes the parts of a message that have already arrived. */
+	return later(load.unsent, backlog - earlier(backlog, d->longest)) <= link_bytes_in(load.rate, end_ns - now_ns);
 }
 
 static enum target_state observe_target(struct consensus *c)

@@ -49,10 +49,10 @@ void consensus_resign(struct consensus *c)
 bool consensus_voter_replies(const struct consensus *c, const struct standing *standing, uint32_t position)
 {
 	const struct member *m = &standing->members.member[position];
+	uint64_t heard_ns = later(standing->heard_ns[position], outbox_entries_delivered_ns(c->outbox, m->name));
 
 	return m->voter && standing->match[position] && !env_is_self(c->env, m->name) &&
-	       c->env->now_ns - standing->heard_ns[position] <= c->env->options->election_max_ns &&
-	       !members_find(&c->reported_down, m->name);
+	       c->env->now_ns - heard_ns <= c->env->options->election_max_ns && !members_find(&c->reported_down, m->name);
 }
 
 bool consensus_is_replaceable(const struct consensus *c)

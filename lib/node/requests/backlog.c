@@ -38,7 +38,7 @@ struct backlog {
 	uint64_t rate, limit;
 	uint64_t sampled_ns;
 	bool is_fresh;                  /* it was taken in this turn */
-	bool is_holding;
+	bool is_saturated, is_holding;
 	struct episode episode;
 	uint64_t peak[2], peak_number;  /* the highest measured rates in this and the previous span of PEAK_PERIODS */
 };
@@ -106,7 +106,7 @@ static uint64_t quorum_rate(const struct requests *r, const uint64_t *rate, size
 /* Only the followers that have all committed entries count.  The link to one with a hung disk is idle, but of no help. */
 static bool sample_followers(struct requests *r)
 {
-	uint64_t rate[MEMBERS_MAX] = {}, capacity[MEMBERS_MAX] = {}, voters = 0, bottleneck;
+	uint64_t rate[MEMBERS_MAX] = {}, capacity[MEMBERS_MAX] = {}, voters = 0, spare = 0, bottleneck;
 	struct backlog *b = r->backlog;
 	struct standing standing;
 
@@ -117,10 +117,12 @@ static bool sample_followers(struct requests *r)
 		voters |= (uint64_t)m->voter << i;
 		if (env_is_self(r->env, m->name)) {
 			rate[i] = capacity[i] = UINT64_MAX;
+			spare |= UINT64_C(1) << i;
 		} else if (consensus_voter_replies(r->consensus, &standing, i) && standing.match[i] > r->view->commit) {
 			struct flow_load load = outbox_link_load(r->outbox, m->name, LANE_ENTRIES);
 
 			rate[i] = load.rate;
+			spare |= (uint64_t)!load.is_saturated << i;
 			capacity[i] = load.unsent ? later(load.rate, 1) : UINT64_MAX;
 		}
 	}
@@ -130,6 +132,7 @@ static bool sample_followers(struct requests *r)
 		return false;
 	}
 	b->rate = bottleneck;
+	b->is_saturated = !consensus_is_quorum(r->consensus, spare & voters, voters);
 	drop_committed(b, r->view->commit);
 	for (size_t i = b->first; i < b->count; i++) {
 		b->bytes += b->part[i].bytes;
@@ -144,6 +147,7 @@ static bool sample_leader(struct requests *r)
 	struct backlog *b = r->backlog;
 
 	b->rate = load.rate;
+	b->is_saturated = load.is_saturated;
 	b->bytes = load.unsent;
 	b->largest = load.largest;
 	return load.unsent;
@@ -174,7 +178,8 @@ bool backlog_is_measured(const struct requests *r)
 {
 	const struct backlog *b = r->backlog;
 
-	return b->episode.last_ns == b->sampled_ns && b->episode.last_ns - b->episode.first_ns >= backlog_period_ns(r);
+	return b->is_saturated && b->episode.last_ns == b->sampled_ns &&
+	       b->episode.last_ns - b->episode.first_ns >= backlog_period_ns(r);
 }
 
 static void track_peak(struct requests *r)
@@ -198,6 +203,7 @@ static void sample(struct requests *r)
 
 	follow_epoch(r);
 	b->bytes = b->largest = b->rate = 0;
+	b->is_saturated = false;
 	if (r->view->leads)
 		is_congested = sample_followers(r);
 	else if (consensus_can_forward(r->consensus))
@@ -300,7 +306,7 @@ bool backlog_is_excessive(const struct requests *r)
 	const struct backlog *b = r->backlog;
 
 	return backlog_is_measured(r) &&
-	       b->bytes - b->largest > later(link_bytes_in(backlog_rate(r), r->env->options->request_timeout_ns), 2 * LIMIT_MIN);
+	       b->bytes - b->largest > later(link_bytes_in(backlog_rate(r), r->env->options->request_timeout_ns / 4 * 5), 2 * LIMIT_MIN);
 }
 
 /* --- The class --- */

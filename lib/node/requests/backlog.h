@@ -35,11 +35,11 @@ void backlog_add_entries(struct requests *, uint64_t first_index, const struct w
 
 /* The bytes per second that the links deliver.  A brief stall of congested links does not lower it. */
 uint64_t backlog_rate(const struct requests *);
-/* True if the links are congested, and the episode has lasted a period. */
+/* True if the episode has lasted a period, and the links have had almost no idle time in the last second. */
 bool backlog_is_measured(const struct requests *);
 /* True if the backlog also delays a write by more than an election timeout. */
 bool backlog_is_overloaded(const struct requests *);
-/* True if the backlog needs more than a request timeout even without its largest write, as after a sudden loss of bandwidth. */
+/* True if the backlog needs clearly more than a request timeout even without its largest write, as after a sudden loss of bandwidth. */
 bool backlog_is_excessive(const struct requests *);
 
 #endif

@@ -137,6 +137,7 @@ static void put_result(struct requests *r, struct buf *b)
 		return;
 	wire_put_unless_zero(b, "survey", f->purpose == FOR_SURVEY ? f->survey : 0);
 	wire_put_unless_zero(b, "rate", result->rate);
+	wire_put_unless_zero(b, "round_trip_ms", result->round_trip_ns / 1'000'000);
 	buf_puts(b, ",\"fast\":");
 	members_put_set(b, &result->fast, UINT64_MAX);
 }
@@ -166,21 +167,23 @@ void requests_put_links(struct requests *r, const char *dest, struct buf *messag
 
 void requests_read_links(struct requests *r, const struct wire_line *line, const struct wire_value *links)
 {
-	enum { SLOW, SURVEY, RATE, FAST, FIELDS };
+	enum { SLOW, SURVEY, RATE, FAST, ROUND_TRIP, FIELDS };
 	struct wire_value field[FIELDS] = {};
-	uint64_t survey = 0, rate;
+	struct reported_result result = { .fast = &field[FAST] };
 
 	if ((!links->kind && !r->view->has_slow_peers) || line->in_reply_to.kind || !consensus_is_same_cluster(r->consensus, line))
 		return;
 	if (links->kind == WIRE_OTHER && *links->json.p == '{')
-		wire_body(WIRE_NAMES("slow", "survey", "rate", "fast"), links->json, field);
+		wire_body(WIRE_NAMES("slow", "survey", "rate", "fast", "round_trip_ms"), links->json, field);
 	consensus_note_slow(r->consensus, line->src, wire_true(&field[SLOW]));
-	if (!wire_u64(&field[RATE], &rate) || (field[SURVEY].kind && !wire_u64(&field[SURVEY], &survey)))
+	if (!wire_u64(&field[RATE], &result.rate) || (field[SURVEY].kind && !wire_u64(&field[SURVEY], &result.survey)))
 		return;
+	if (!wire_u64(&field[ROUND_TRIP], &result.round_trip_ms))
+		result.round_trip_ms = 0;
 	if (field[FAST].kind && r->view->leads)
-		slow_leader_receive_result(r, line->src, survey, rate, &field[FAST]);
+		slow_leader_receive_result(r, line->src, &result);
 	else if (!field[FAST].kind && wire_text_is(line->src, r->view->leader) && consensus_can_forward(r->consensus))
-		join_survey(r, survey, rate);
+		join_survey(r, result.survey, result.rate);
 }
 
 /* --- The class --- */

@@ -112,6 +112,8 @@ static bool advance(struct requests *r, uint32_t i)
 	if (position >= link->goal) {
 		p->fast |= UINT64_C(1) << i;
 		members_add(&p->result.fast, wire_text_of(peer));
+		if (!(p->leader >> i & 1))
+			p->result.round_trip_ns = later(p->result.round_trip_ns, link->round_trip_ns);
 		return false;
 	}
 	/* The padding leaves a third faster than the rate.  A burst would silence this node's replies on a slow link. */

@@ -23,6 +23,7 @@ struct probe_result {
 	uint64_t rate;
 	uint64_t finished_ns;           /* 0: there is no result */
 	struct members fast;            /* the voters behind fast links */
+	uint64_t round_trip_ns;         /* of the first padding, on the slowest of those links that does not go to the leader */
 	bool reaches_quorum;            /* those and this node are a quorum */
 };
 

@@ -11,6 +11,7 @@
 enum {
 	HEARTBEAT_BYTES = 300,          /* they bypass the measurement of the links */
 	PAUSE_PERIODS_MAX = 8,
+	ROUND_TRIP_STEP_MS = 8,
 	INPUT_SAMPLES = 16,
 };
 
@@ -21,6 +22,7 @@ struct survey {
 	struct members members;
 	uint64_t voters, self, awaited;
 	uint64_t fast[MEMBERS_MAX];     /* by position: the follower itself and the voters behind its fast links, or 0 */
+	uint64_t round_trip_ms[MEMBERS_MAX];
 };
 
 struct slow_leader {
@@ -63,23 +65,23 @@ void slow_leader_put_survey(const struct requests *r, struct buf *b)
 	wire_put_unless_zero(b, "rate", v->rate);
 }
 
-void slow_leader_receive_result(struct requests *r, struct wire_text sender, uint64_t survey, uint64_t rate,
-				const struct wire_value *fast)
+void slow_leader_receive_result(struct requests *r, struct wire_text sender, const struct reported_result *result)
 {
 	struct slow_leader *s = r->slow_leader;
 	struct survey *v = &s->survey;
 
-	if (!survey) {
+	if (!result->survey) {
 		snprintf(s->complaint.sender, sizeof(s->complaint.sender), "%.*s", (int)sender.len, sender.p);
-		s->complaint.rate = rate;
+		s->complaint.rate = result->rate;
 		s->complaint.received_ns = r->env->now_ns;
 		return;
 	}
-	for (uint32_t i = 0; i < v->members.count && v->end_ns && survey == v->number && rate == v->rate; i++) {
+	for (uint32_t i = 0; i < v->members.count && v->end_ns && result->survey == v->number && result->rate == v->rate; i++) {
 		if (!wire_text_is(sender, v->members.member[i].name))
 			continue;
 		v->awaited &= ~(UINT64_C(1) << i);
-		v->fast[i] = members_parse_set(&v->members, fast) | UINT64_C(1) << i;
+		v->fast[i] = members_parse_set(&v->members, result->fast) | UINT64_C(1) << i;
+		v->round_trip_ms[i] = result->round_trip_ms;
 	}
 }
 
@@ -145,7 +147,7 @@ static bool serves_better(const struct requests *r, uint32_t position)
 }
 
 struct merit {
-	uint64_t criterion[5];          /* the most important first; more is better */
+	uint64_t criterion[6];          /* the most important first; more is better */
 };
 
 static struct merit merit_of(const struct requests *r, const struct standing *standing, uint32_t position)
@@ -159,6 +161,7 @@ static struct merit merit_of(const struct requests *r, const struct standing *st
 		(uint64_t)__builtin_popcountll(s->survey.fast[position] & ~s->survey.self),
 		!consensus_is_slow(r->consensus, name),
 		preference_priority_of(r, name),
+		UINT64_MAX - s->survey.round_trip_ms[position] / ROUND_TRIP_STEP_MS,
 		now ? standing->match[now - standing->members.member] : 0,
 	} };
 }
@@ -215,6 +218,13 @@ static void finish_survey(struct requests *r)
 		give_way(r);
 }
 
+/* A priority is not worth failing writes. */
+static bool must_abandon_backlog(const struct requests *r)
+{
+	return r->view->draining && backlog_is_excessive(r) && !requests_transfers_for_priority(r) &&
+	       consensus_is_replaceable(r->consensus);
+}
+
 /* --- The class --- */
 
 static struct queue *open_class(struct requests *r)
@@ -238,7 +248,7 @@ static void turn(struct requests *r)
 	if (s->epoch != r->view->epoch)
 		*s = (struct slow_leader){ .epoch = r->view->epoch, .input_sampled_ns = now_ns };
 	sample_input(r);
-	if (r->view->draining && backlog_is_excessive(r) && consensus_is_replaceable(r->consensus)) {
+	if (must_abandon_backlog(r)) {
 		consensus_resign(r->consensus);
 	} else if (s->survey.end_ns) {
 		if (!s->survey.awaited || now_ns >= s->survey.end_ns)

@@ -14,7 +14,8 @@
  * The field `links` travels in the messages of the protocol:
  *
  *     {"survey":3,"rate":166000}                      from the leader; the rate is in bytes per second
- *     {"survey":3,"rate":166000,"fast":["n1"]}        the result, from a follower; a complaint has no survey
+ *     {"survey":3,"rate":166000,"fast":["n1"],        the result, from a follower; a complaint has no survey
+ *      "round_trip_ms":2}
  *     {"slow":true}                                   from a slow node, beside any of the others
  *
  * Invariant: while no link is overloaded, this module adds nothing to a message and starts no transfer.
@@ -31,8 +32,13 @@ uint64_t slow_leader_next_pause_ns(const struct requests *, uint64_t pause_ns);
 bool slow_leader_surveys(const struct requests *);
 /* Appends the fields of the running survey, each after a comma. */
 void slow_leader_put_survey(const struct requests *, struct buf *);
-/* Handles a follower's result or complaint. */
-void slow_leader_receive_result(struct requests *, struct wire_text sender, uint64_t survey, uint64_t rate,
-				const struct wire_value *fast);
+
+struct reported_result {
+	uint64_t survey;                /* 0: it is a complaint */
+	uint64_t rate, round_trip_ms;
+	const struct wire_value *fast;
+};
+
+void slow_leader_receive_result(struct requests *, struct wire_text sender, const struct reported_result *);
 
 #endif
