@@ -99,7 +99,7 @@
 	X(slow_until_ms, 0)             /* 0: until the load ends */ \
 	X(weak_memory, 0)               /* the set whose budget is weak_memory_kb, for the whole run */ \
 	X(weak_memory_kb, 8192) \
-	X(weak_volume, 0)               /* the set that has weak_volume_kb of free space when the load starts */ \
+	X(weak_volume, 0)               /* the set that has weak_volume_kb of free space when the stage starts */ \
 	X(weak_volume_kb, 65536) \
 	X(first_leader, 0)              /* a set with the node that leads when the load starts */ \
 	X(load_bytes, 0)                /* of each value */ \

@@ -55,7 +55,7 @@ static bool is_surprised(const struct node *n)
 /* A node needs some room to set up a new directory, to start, and to flush its last records when it is told to stop. */
 bool space_excuses_exit(const struct node *n, const char *errors)
 {
-	if (!strstr(errors, "No space left"))
+	if (!strstr(errors, "No space left") || n->bit & set.weak_volume)
 		return false;
 	/* The volume is measured by the directory's name, so a node whose directory has moved gets too little. */
 	if (n->deleted && !strcmp(n->deleted, n->name))

@@ -5,7 +5,7 @@
 
 static const uint64_t LOOK_NS = 5 * MS, RETRY_NS = 200 * MS;
 static const uint64_t SETUP_NS = 15 * SECOND, CATCH_UP_NS = 20 * SECOND;
-static const uint64_t THROTTLE_NS = 3600 * SECOND;      /* longer than any stage */
+static const uint64_t WEAKNESS_NS = 3600 * SECOND;      /* longer than any stage */
 
 static struct node *leader;
 static uint64_t epoch;
@@ -33,10 +33,10 @@ static void start_slowness(void)
 	tell("THE WEAK NODES BECOME SLOW");
 	are_slow = true;
 	bandwidth_share_uplinks(set.uplink_shared ? (nodeset)set.weak_uplink : 0);
-	bandwidth_throttle((nodeset)set.weak_uplink, world.first, THROTTLE_NS, set.uplink_kbit);
+	bandwidth_throttle((nodeset)set.weak_uplink, world.first, WEAKNESS_NS, set.uplink_kbit);
 	EACH_NODE(n, set.weak_disk) {
 		n->order.disk_ns = set.weak_disk_ms * MS;
-		n->stalled_ns = NEVER;
+		n->stalled_ns = world.now_ns + WEAKNESS_NS;
 	}
 }
 
@@ -220,12 +220,12 @@ bool unequal_stage(void)
 {
 	if (latest()->voters != world.first || world.first & ~(whole_nodes() & running_nodes()) || !has_stated_bounds())
 		return true;
-	/* Late lines and earlier requests may still change the leader. */
+	EACH_NODE(n, set.weak_volume & world.first)
+		space_fill(n, NEVER, set.weak_volume_kb << 10);
+	/* The nodes measure their volumes. Late lines and earlier requests may still change the leader. */
 	run_for(SECOND);
 	if (!install_first_leader())
 		return true;
-	EACH_NODE(n, set.weak_volume & world.first)
-		space_fill(n, NEVER, set.weak_volume_kb << 10);
 	if (!set.slow_from_ms)
 		start_slowness();
 	run_load();
