@@ -149,7 +149,7 @@ uint64_t flow_sender_progress_ns(const struct flow_sender *, unsigned lane);
 
 struct flow_load {
 	uint64_t delivered, rate;       /* of all lanes: the acknowledged bytes, in total and per second recently */
-	bool is_saturated;              /* messages have waited nearly all that time, so the rate is the link's capacity */
+	uint64_t capacity;              /* the rate in the time that messages have waited; 0 if that was less than half */
 	size_t unsent, largest;         /* of one lane: the bytes that wait for the window, and the most of them in one message */
 	size_t first;                   /* the whole length of its first waiting message */
 };

@@ -10,7 +10,7 @@
 static const uint64_t SECOND_NS = 1000000000;
 static const uint64_t PACE_SLACK_NS = 2000000;  /* the caller's timers may be this late */
 
-enum { BACKLOG_WINDOWS_MIN = 8, SATURATED_PERCENT = 88 };
+enum { BACKLOG_WINDOWS_MIN = 8 };
 
 struct flow_sender {
 	struct flow *flow;
@@ -397,10 +397,11 @@ struct flow_load flow_sender_load(const struct flow_sender *s, unsigned lane, ui
 {
 	uint64_t waited_ns = flow_meter_rate(&s->waited, now_ns) + (s->waiting_ns ? now_ns - s->waiting_ns : 0);
 	struct flow_load load = {
-		.delivered = s->delivered.total, .rate = flow_meter_rate(&s->delivered, now_ns),
-		.is_saturated = waited_ns >= SECOND_NS / 100 * SATURATED_PERCENT, .unsent = s->lane[lane].unsent,
+		.delivered = s->delivered.total, .rate = flow_meter_rate(&s->delivered, now_ns), .unsent = s->lane[lane].unsent,
 	};
 
+	if (waited_ns >= SECOND_NS / 2)
+		load.capacity = MAX((uint64_t)((double)load.rate * (double)SECOND_NS / (double)MIN(waited_ns, SECOND_NS)), 1);
 	if (s->lane[lane].waiting.head)
 		load.first = s->lane[lane].waiting.head->len;
 	for (const struct flow_copy *m = s->lane[lane].waiting.head; m; m = m->next)

@@ -122,8 +122,8 @@ static bool sample_followers(struct requests *r)
 			struct flow_load load = outbox_link_load(r->outbox, m->name, LANE_ENTRIES);
 
 			rate[i] = load.rate;
-			spare |= (uint64_t)!load.is_saturated << i;
-			capacity[i] = load.unsent ? later(load.rate, 1) : UINT64_MAX;
+			spare |= (uint64_t)!load.capacity << i;
+			capacity[i] = load.unsent ? later(later(load.rate, load.capacity), 1) : UINT64_MAX;
 		}
 	}
 	bottleneck = quorum_rate(r, capacity, standing.members.count, voters);
@@ -146,8 +146,8 @@ static bool sample_leader(struct requests *r)
 	struct flow_load load = outbox_link_load(r->outbox, r->view->leader, LANE_FORWARDS);
 	struct backlog *b = r->backlog;
 
-	b->rate = load.rate;
-	b->is_saturated = load.is_saturated;
+	b->rate = later(load.rate, load.capacity);
+	b->is_saturated = load.capacity;
 	b->bytes = load.unsent;
 	b->largest = load.largest;
 	return load.unsent;
@@ -161,7 +161,7 @@ static void continue_episode(struct requests *r, bool is_congested)
 	struct episode *e = &b->episode;
 	uint64_t now_ns = r->env->now_ns;
 
-	if (now_ns - e->last_ns > later(options->election_max_ns, 2 * SAMPLE_NS))
+	if (now_ns - e->last_ns > backlog_period_ns(r))
 		*e = (struct episode){};
 	if (!is_congested)
 		return;
@@ -292,6 +292,11 @@ uint64_t backlog_rate(const struct requests *r)
 	return later(b->rate, later(b->peak[0], b->peak[1]));
 }
 
+bool backlog_is_congested(const struct requests *r)
+{
+	return r->backlog->episode.first_ns && r->env->now_ns - r->backlog->episode.last_ns <= r->env->options->election_max_ns;
+}
+
 /* Beside one large write, the other writes must use at least 60 % of the links. */
 bool backlog_is_overloaded(const struct requests *r)
 {
@@ -301,12 +306,12 @@ bool backlog_is_overloaded(const struct requests *r)
 	       2 * b->episode.admitted >= 5 * b->episode.largest;
 }
 
-bool backlog_is_excessive(const struct requests *r)
+bool backlog_is_excessive(const struct requests *r, bool counts_largest)
 {
 	const struct backlog *b = r->backlog;
+	uint64_t tolerated = later(link_bytes_in(backlog_rate(r), r->env->options->request_timeout_ns / 4 * 5), 2 * LIMIT_MIN);
 
-	return backlog_is_measured(r) &&
-	       b->bytes - b->largest > later(link_bytes_in(backlog_rate(r), r->env->options->request_timeout_ns / 4 * 5), 2 * LIMIT_MIN);
+	return backlog_is_measured(r) && b->bytes - (counts_largest ? 0 : b->largest) > tolerated;
 }
 
 /* --- The class --- */

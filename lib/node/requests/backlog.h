@@ -4,7 +4,7 @@
  * Terms:
  *     backlog         at a leader, the uncommitted entries; at a follower, the forwarded requests that have not left yet
  *     congested       data waits for the link to the leader, or for a link to each possible quorum
- *     episode         a time in which the links are congested without a longer break
+ *     episode         a time in which the links are congested without a break of a period
  *     period          the time that it takes to measure the links: one second, or the longest election timeout
  *
  * The limit is what the links deliver in three quarters of a request timeout, and applies only while they are congested.  In the
@@ -35,11 +35,13 @@ void backlog_add_entries(struct requests *, uint64_t first_index, const struct w
 
 /* The bytes per second that the links deliver.  A brief stall of congested links does not lower it. */
 uint64_t backlog_rate(const struct requests *);
-/* True if the episode has lasted a period, and the links have had almost no idle time in the last second. */
+/* True if the links were congested within the last election timeout. */
+bool backlog_is_congested(const struct requests *);
+/* True if the episode has lasted a period, and the links were congested for most of the last second. */
 bool backlog_is_measured(const struct requests *);
 /* True if the backlog also delays a write by more than an election timeout. */
 bool backlog_is_overloaded(const struct requests *);
-/* True if the backlog needs clearly more than a request timeout even without its largest write, as after a sudden loss of bandwidth. */
-bool backlog_is_excessive(const struct requests *);
+/* True if the backlog needs clearly more than a request timeout, as after a sudden loss of bandwidth. */
+bool backlog_is_excessive(const struct requests *, bool counts_largest);
 
 #endif

@@ -7,6 +7,7 @@
 #include "lib/node/requests/readiness.h"
 #include "lib/node/requests/slow_leader.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { ABSTAIN_PERIODS = 9, LOAD_PERIODS = 2 };
@@ -22,6 +23,7 @@ struct write_load {
 struct follower_links {
 	uint64_t epoch;
 	enum purpose purpose;           /* of the last probe in that epoch */
+	char leader[WIRE_NAME_BYTES_MAX + 1];   /* at its start */
 	uint64_t survey;                /* the number of the latest in that epoch */
 	uint64_t next_probe_ns, pause_ns;       /* a survey does not wait for that */
 
@@ -45,7 +47,10 @@ static void follow_epoch(struct requests *r)
 
 static void probe(struct requests *r, enum purpose purpose, uint64_t rate)
 {
-	r->follower_links->purpose = purpose;
+	struct follower_links *f = r->follower_links;
+
+	f->purpose = purpose;
+	snprintf(f->leader, sizeof(f->leader), "%s", r->view->leader);
 	link_probe_start(r, rate);
 }
 
@@ -144,7 +149,7 @@ static void put_result(struct requests *r, struct buf *b)
 
 void requests_put_links(struct requests *r, const char *dest, struct buf *message)
 {
-	bool has_result = r->follower_links->purpose && !strcmp(dest, r->view->leader);
+	bool has_result = r->follower_links->purpose && !strcmp(dest, r->follower_links->leader);
 	bool is_slow = r->view->gave_way_ns && consensus_is_slow(r->consensus, r->env->id);
 	size_t start = message->len, fields;
 

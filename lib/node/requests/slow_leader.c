@@ -18,6 +18,7 @@ enum {
 /* Sets of members have one bit per position in `members`. */
 struct survey {
 	uint64_t number, rate;
+	bool is_for_own_links;          /* else a complaint has started it */
 	uint64_t end_ns;                /* 0: none is running */
 	struct members members;
 	uint64_t voters, self, awaited;
@@ -123,6 +124,7 @@ static void start_survey(struct requests *r, uint64_t rate)
 	consensus_standing(r->consensus, &standing);
 	*v = (struct survey){
 		.number = v->number + 1, .rate = earlier(rate, WIRE_NUMBER_MAX), .members = standing.members,
+		.is_for_own_links = backlog_is_overloaded(r),
 		.end_ns = r->env->now_ns + backlog_period_ns(r) + 2 * r->env->options->election_max_ns,
 	};
 	for (uint32_t i = 0; i < v->members.count; i++) {
@@ -143,7 +145,7 @@ static bool serves_better(const struct requests *r, uint32_t position)
 
 	if (!consensus_is_quorum(r->consensus, v->fast[position] & v->voters, v->voters))
 		return false;
-	return backlog_is_overloaded(r) || (complainer && v->fast[complainer - v->members.member] >> position & 1);
+	return v->is_for_own_links || (complainer && v->fast[complainer - v->members.member] >> position & 1);
 }
 
 struct merit {
@@ -205,24 +207,24 @@ static void give_way(struct requests *r)
 	}
 }
 
-/* The leader's links may have become faster during the survey. */
+/* The leader's links may have become faster during the survey, or the load may have ended. */
 static void finish_survey(struct requests *r)
 {
 	struct slow_leader *s = r->slow_leader;
-	uint64_t rate = wanted_rate(r);
+	bool persists = s->survey.is_for_own_links ? backlog_is_congested(r) : has_complaint(r);
 
 	s->survey.end_ns = 0;
 	s->pause_ns = slow_leader_next_pause_ns(r, s->pause_ns);
 	s->next_survey_ns = r->env->now_ns + s->pause_ns;
-	if (rate && rate / 9 * 8 <= s->survey.rate && !view_hands_over(r->view))
+	if (persists && backlog_rate(r) <= s->survey.rate / 4 * (s->survey.is_for_own_links ? 3 : 5) && !view_hands_over(r->view))
 		give_way(r);
 }
 
-/* A priority is not worth failing writes. */
+/* A priority is not worth failing writes, and a requested transfer waits for one large write. */
 static bool must_abandon_backlog(const struct requests *r)
 {
-	return r->view->draining && backlog_is_excessive(r) && !requests_transfers_for_priority(r) &&
-	       consensus_is_replaceable(r->consensus);
+	return r->view->draining && backlog_is_excessive(r, consensus_is_slow(r->consensus, r->env->id)) &&
+	       !requests_transfers_for_priority(r) && consensus_is_replaceable(r->consensus);
 }
 
 /* --- The class --- */
