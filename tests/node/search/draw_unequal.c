@@ -110,13 +110,16 @@ static uint64_t draw_uplink(uint64_t count)
 	return link_kbit;
 }
 
-/* One large write meets the smallest real budget. A sustained load that outgrows it would make a run too slow. */
+/*
+ * One large write meets the smallest real budget. A sustained load that outgrows it would make a run too slow.
+ * Below 1 MiB, a leader would refuse requests before it has a backlog that shows its slow uplink.
+ */
 static void draw_room(struct buf *plan)
 {
 	if (has.weak_memory && has.single_write) {
 		draw_put("weak_memory_kb", 8192);
 	} else if (has.weak_memory) {
-		draw_put("weak_memory_kb", DRAW(256, 384, 1024));
+		draw_put("weak_memory_kb", has.weak_uplink ? 1024 : DRAW(256, 384, 1024));
 		buf_puts(plan, "knob MEMORY_BYTES_MIN 1\nknob SNAPSHOT_CHUNK_BYTES 16384\n");
 	}
 	if (has.weak_volume) {
@@ -130,7 +133,7 @@ static void draw_room(struct buf *plan)
 /* A sustained load is far above or far below the capacity of a slow uplink, so that the right decision is clear. */
 static void draw_load(uint64_t link_kbit)
 {
-	uint64_t bytes = has.light_load ? DRAW(1500, 10000) : DRAW(1500, 20000, 20000, 20000, 200000);
+	uint64_t bytes = has.light_load ? DRAW(1500, 10000) : DRAW(1500, 20000, 20000, 20000, 300 * link_kbit);
 	bool lacks_room = has.weak_memory || has.weak_volume;
 
 	draw_put("load_entrance", has.weak_entrance ? AT_WEAK_NODE : DRAW(AT_HEALTHY_NODE, AT_LEADER));

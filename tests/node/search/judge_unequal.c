@@ -11,7 +11,7 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-enum { BACKOFF_FACTOR = 3, REPLY_TIMEOUTS = 3 };
+enum { BACKOFF_FACTOR = 3, REPLY_TIMEOUTS = 3, VALUES_PER_OUTAGE = 5 };
 enum { FIRST_WINDOW_BYTES = 32 << 10 };                 /* see lib/node/outbox/link.c */
 
 static const uint64_t PROBE_NS_MAX = SECOND, OUTAGE_NS_MAX = 15 * SECOND;
@@ -158,6 +158,12 @@ static bool is_disturbed(const struct client_write *w)
 	return !has_type(w->attempt->reply, "write_ok") || (w->is_probe && finished_ns(w) - w->began_ns >= PROBE_NS_MAX);
 }
 
+/* A leader needs three values to tell a load from single writes, and must deliver up to two more to its successor. */
+static uint64_t outage_limit_ns(void)
+{
+	return MAX(OUTAGE_NS_MAX, VALUES_PER_OUTAGE * uplink_time_ns(set.load_kbit ? set.load_bytes : 0));
+}
+
 /* The outage starts with the first write that the hazard disturbs. */
 static uint64_t outage_end_ns(const struct hazard *hazard)
 {
@@ -166,8 +172,8 @@ static uint64_t outage_end_ns(const struct hazard *hazard)
 
 	for (const struct client_write *w = writes; w < writes + count && w->began_ns < hazard->until_ns; w++)
 		if (is_disturbed(w) && finished_ns(w) >= hazard->from_ns)
-			return MAX(w->began_ns, hazard->from_ns) + OUTAGE_NS_MAX;
-	return hazard->until_ns + OUTAGE_NS_MAX;
+			return MAX(w->began_ns, hazard->from_ns) + outage_limit_ns();
+	return hazard->until_ns + outage_limit_ns();
 }
 
 static bool is_in_outage(const struct client_write *w)
