@@ -16,11 +16,9 @@ void flow_meter_add(struct flow_meter *m, uint64_t amount, uint64_t now_ns)
 
 uint64_t flow_meter_rate(const struct flow_meter *m, uint64_t now_ns)
 {
-	struct flow_meter current = *m;
 	uint64_t sum = 0, span_ns = (FLOW_METER_PERIODS - 1) * PERIOD_NS + now_ns % PERIOD_NS;
 
-	flow_meter_add(&current, 0, now_ns);
-	for (unsigned i = 0; i < FLOW_METER_PERIODS; i++)
-		sum += current.sum[i];
+	for (uint64_t age = 0; age < FLOW_METER_PERIODS && age <= m->period && m->period - age + FLOW_METER_PERIODS > now_ns / PERIOD_NS; age++)
+		sum += m->sum[(m->period - age) % FLOW_METER_PERIODS];
 	return (uint64_t)((double)sum * 1e9 / (double)span_ns);
 }

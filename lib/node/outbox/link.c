@@ -395,6 +395,23 @@ struct flow_load outbox_link_load(const struct outbox *o, const char *peer, enum
 	return l ? flow_sender_load(l->sender, lane, o->env->now_ns) : (struct flow_load){};
 }
 
+uint64_t outbox_highest_rate(const struct outbox *o)
+{
+	uint64_t rate = 0;
+
+	for (size_t i = 0; i < o->links.count; i++)
+		rate = later(rate, flow_sender_load(o->links.link[i].sender, LANE_TRANSFERS, o->env->now_ns).rate);
+	return rate;
+}
+
+bool outbox_lane_waits(const struct outbox *o, enum lane lane)
+{
+	for (size_t i = 0; i < o->links.count; i++)
+		if (flow_sender_bytes(o->links.link[i].sender, lane))
+			return true;
+	return false;
+}
+
 uint64_t outbox_delivered_ns(const struct outbox *o, const char *peer, enum lane lane)
 {
 	const struct link *l = find(o, wire_text_of(peer));

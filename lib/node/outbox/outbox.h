@@ -118,6 +118,9 @@ static inline uint64_t outbox_entries_delivered_ns(const struct outbox *outbox, 
 }
 
 struct flow_load outbox_link_load(const struct outbox *, const char *peer, enum lane);
+/* Over all links: the highest rate, and whether the lane holds any message. */
+uint64_t outbox_highest_rate(const struct outbox *);
+bool outbox_lane_waits(const struct outbox *, enum lane);
 /* When a new fragment of the lane last arrived from the peer.  0: never. */
 uint64_t outbox_arrived_ns(const struct outbox *, const char *peer, enum lane);
 

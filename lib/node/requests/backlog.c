@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static const uint64_t PERIOD_MIN_NS = 1'000'000'000, SAMPLE_NS = 100'000'000;
+static const uint64_t PERIOD_MIN_NS = 1'000'000'000;
 
 enum {
 	UNMEASURED_LIMIT = 256 << 10, LIMIT_MIN = 16 << 10,
@@ -37,7 +37,7 @@ struct backlog {
 	uint64_t bytes, largest;
 	uint64_t rate, limit;
 	uint64_t sampled_ns;
-	bool is_fresh;                  /* it was taken in this turn */
+	bool is_fresh;                  /* a write of this turn has caused it */
 	bool is_saturated, is_holding;
 	struct episode episode;
 	uint64_t peak[2], peak_number;  /* the highest measured rates in this and the previous span of PEAK_PERIODS */
@@ -106,31 +106,32 @@ static uint64_t quorum_rate(const struct requests *r, const uint64_t *rate, size
 /* Only the followers that have all committed entries count.  The link to one with a hung disk is idle, but of no help. */
 static bool sample_followers(struct requests *r)
 {
-	uint64_t rate[MEMBERS_MAX] = {}, capacity[MEMBERS_MAX] = {}, voters = 0, spare = 0, bottleneck;
+	uint64_t capacity[MEMBERS_MAX], voters = 0, spare = 0, bottleneck;
 	struct backlog *b = r->backlog;
 	struct standing standing;
 
+	b->rate = outbox_highest_rate(r->outbox);
+	if (!outbox_lane_waits(r->outbox, LANE_ENTRIES))
+		return false;
 	consensus_standing(r->consensus, &standing);
 	for (uint32_t i = 0; i < standing.members.count; i++) {
 		const struct member *m = &standing.members.member[i];
 
 		voters |= (uint64_t)m->voter << i;
+		capacity[i] = 0;
 		if (env_is_self(r->env, m->name)) {
-			rate[i] = capacity[i] = UINT64_MAX;
+			capacity[i] = UINT64_MAX;
 			spare |= UINT64_C(1) << i;
 		} else if (consensus_voter_replies(r->consensus, &standing, i) && standing.match[i] > r->view->commit) {
 			struct flow_load load = outbox_link_load(r->outbox, m->name, LANE_ENTRIES);
 
-			rate[i] = load.rate;
 			spare |= (uint64_t)!load.capacity << i;
 			capacity[i] = load.unsent ? later(later(load.rate, load.capacity), 1) : UINT64_MAX;
 		}
 	}
 	bottleneck = quorum_rate(r, capacity, standing.members.count, voters);
-	if (!bottleneck || bottleneck == UINT64_MAX) {
-		b->rate = quorum_rate(r, rate, standing.members.count, voters);
+	if (!bottleneck || bottleneck == UINT64_MAX)
 		return false;
-	}
 	b->rate = bottleneck;
 	b->is_saturated = !consensus_is_quorum(r->consensus, spare & voters, voters);
 	drop_committed(b, r->view->commit);
@@ -210,7 +211,6 @@ static void sample(struct requests *r)
 		is_congested = sample_leader(r);
 	continue_episode(r, is_congested);
 	b->sampled_ns = r->env->now_ns;
-	b->is_fresh = true;
 	track_peak(r);
 	b->bytes += write_batch(r).bytes;
 	b->limit = later(link_bytes_in(b->rate, r->env->options->request_timeout_ns / 4 * 3),
@@ -242,6 +242,7 @@ static enum backlog_verdict judge(struct requests *r, const struct origin *from,
 
 	if (!b->is_fresh)
 		sample(r);
+	b->is_fresh = true;
 	limit = bytes <= SHORT_BYTES ? b->limit / 6 * 7 : b->limit;
 	if (has_room_for_any(b) || b->bytes - b->largest + bytes <= limit || bytes >= 2 * b->largest)
 		return BACKLOG_ACCEPT;
@@ -306,12 +307,19 @@ bool backlog_is_overloaded(const struct requests *r)
 	       2 * b->episode.admitted >= 5 * b->episode.largest;
 }
 
-bool backlog_is_excessive(const struct requests *r, bool counts_largest)
+static bool takes_longer(const struct requests *r, uint64_t bytes, uint64_t rate, uint64_t ns)
 {
-	const struct backlog *b = r->backlog;
-	uint64_t tolerated = later(link_bytes_in(backlog_rate(r), r->env->options->request_timeout_ns / 4 * 5), 2 * LIMIT_MIN);
+	return backlog_is_measured(r) && bytes > later(link_bytes_in(rate, ns), 2 * (uint64_t)LIMIT_MIN);
+}
 
-	return backlog_is_measured(r) && b->bytes - (counts_largest ? 0 : b->largest) > tolerated;
+bool backlog_outlasts_timeout(const struct requests *r)
+{
+	return takes_longer(r, r->backlog->bytes, r->backlog->rate, r->env->options->request_timeout_ns);
+}
+
+bool backlog_is_excessive(const struct requests *r)
+{
+	return takes_longer(r, r->backlog->bytes - r->backlog->largest, backlog_rate(r), r->env->options->request_timeout_ns / 4 * 5);
 }
 
 /* --- The class --- */
@@ -331,15 +339,15 @@ static void close_class(struct requests *r)
 static void turn(struct requests *r)
 {
 	struct backlog *b = r->backlog;
-	bool is_due = r->env->now_ns / SAMPLE_NS != b->sampled_ns / SAMPLE_NS || b->epoch != r->view->epoch;
 
-	if (is_due || b->is_holding)
-		sample(r);
-	if (b->is_holding && (has_room_for_any(b) || backlog_is_measured(r))) {
+	b->is_fresh = false;
+	if (!b->is_holding)
+		return;
+	sample(r);
+	if (has_room_for_any(b) || backlog_is_measured(r)) {
 		b->is_holding = false;
 		env_repeat_turn(r->env);
 	}
-	b->is_fresh = false;
 }
 
-const struct wait_class backlog_class = { .open = open_class, .close = close_class, .turn = turn };
+const struct wait_class backlog_class = { .open = open_class, .close = close_class, .turn = turn, .poll = sample };

@@ -41,7 +41,9 @@ bool backlog_is_congested(const struct requests *);
 bool backlog_is_measured(const struct requests *);
 /* True if the backlog also delays a write by more than an election timeout. */
 bool backlog_is_overloaded(const struct requests *);
-/* True if the backlog needs clearly more than a request timeout, as after a sudden loss of bandwidth. */
-bool backlog_is_excessive(const struct requests *, bool counts_largest);
+/* True if the backlog needs more than a request timeout. */
+bool backlog_outlasts_timeout(const struct requests *);
+/* True if it needs clearly more even without its largest write, as after a sudden loss of bandwidth. */
+bool backlog_is_excessive(const struct requests *);
 
 #endif

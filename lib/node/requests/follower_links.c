@@ -147,14 +147,13 @@ static void put_result(struct requests *r, struct buf *b)
 	members_put_set(b, &result->fast, UINT64_MAX);
 }
 
-void requests_put_links(struct requests *r, const char *dest, struct buf *message)
+[[gnu::noinline]]
+static void put_links(struct requests *r, const char *dest, struct buf *message)
 {
 	bool has_result = r->follower_links->purpose && !strcmp(dest, r->follower_links->leader);
 	bool is_slow = r->view->gave_way_ns && consensus_is_slow(r->consensus, r->env->id);
 	size_t start = message->len, fields;
 
-	if (!has_result && !is_slow && !slow_leader_surveys(r))
-		return;
 	buf_puts(message, ",\"links\":");
 	fields = message->len;
 	if (has_result)
@@ -170,13 +169,20 @@ void requests_put_links(struct requests *r, const char *dest, struct buf *messag
 	buf_putc(message, '}');
 }
 
-void requests_read_links(struct requests *r, const struct wire_line *line, const struct wire_value *links)
+void requests_put_links(struct requests *r, const char *dest, struct buf *message)
+{
+	if (r->follower_links->purpose || r->view->gave_way_ns || slow_leader_surveys(r))
+		put_links(r, dest, message);
+}
+
+[[gnu::noinline]]
+static void read_links(struct requests *r, const struct wire_line *line, const struct wire_value *links)
 {
 	enum { SLOW, SURVEY, RATE, FAST, ROUND_TRIP, FIELDS };
 	struct wire_value field[FIELDS] = {};
 	struct reported_result result = { .fast = &field[FAST] };
 
-	if ((!links->kind && !r->view->has_slow_peers) || line->in_reply_to.kind || !consensus_is_same_cluster(r->consensus, line))
+	if (line->in_reply_to.kind || !consensus_is_same_cluster(r->consensus, line))
 		return;
 	if (links->kind == WIRE_OTHER && *links->json.p == '{')
 		wire_body(WIRE_NAMES("slow", "survey", "rate", "fast", "round_trip_ms"), links->json, field);
@@ -189,6 +195,12 @@ void requests_read_links(struct requests *r, const struct wire_line *line, const
 		slow_leader_receive_result(r, line->src, &result);
 	else if (!field[FAST].kind && wire_text_is(line->src, r->view->leader) && consensus_can_forward(r->consensus))
 		join_survey(r, result.survey, result.rate);
+}
+
+void requests_read_links(struct requests *r, const struct wire_line *line, const struct wire_value *links)
+{
+	if (links->kind || r->view->has_slow_peers)
+		read_links(r, line, links);
 }
 
 /* --- The class --- */
@@ -204,7 +216,7 @@ static void close_class(struct requests *r)
 	free(r->follower_links);
 }
 
-static void turn(struct requests *r)
+static void poll(struct requests *r)
 {
 	follow_epoch(r);
 	if (r->follower_links->gave_way_ns != r->view->gave_way_ns)
@@ -217,4 +229,4 @@ static void turn(struct requests *r)
 		probe_if_due(r, FOR_COMPLAINT, slow_leader_faster_rate(r, backlog_rate(r)));
 }
 
-const struct wait_class follower_links_class = { .open = open_class, .close = close_class, .turn = turn };
+const struct wait_class follower_links_class = { .open = open_class, .close = close_class, .poll = poll };

@@ -13,6 +13,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+static const uint64_t POLL_NS = 100'000'000;
+
 #define WAIT_CLASS_ADDRESS(name) &name##_class,
 
 static void open_classes(struct requests *r)
@@ -90,10 +92,12 @@ static void trim_queues(struct requests *r)
 {
 	enum { LARGE_BYTES = 1 << 20, SPARE_PER_CAPACITY = 8 };
 
-	for (size_t i = 0; i < WAIT_CLASS_COUNT && r->env->options->memory.bytes; i++) {
-		struct buf *bytes = r->queue[i] ? &r->queue[i]->bytes : nullptr;
+	if (!r->env->options->memory.bytes)
+		return;
+	for (struct queue **queue = r->queues; *queue; queue++) {
+		struct buf *bytes = &(*queue)->bytes;
 
-		if (bytes && bytes->room > LARGE_BYTES && bytes->len < bytes->room / 3 &&
+		if (bytes->room > LARGE_BYTES && bytes->len < bytes->room / 3 &&
 		    bytes->room > r->env->counters->memory.spare_bytes / SPARE_PER_CAPACITY)
 			buf_resize(bytes, later(bytes->len, LARGE_BYTES / 4));
 	}
@@ -114,10 +118,21 @@ void requests_propose(struct requests *r)
 	trim_queues(r);
 }
 
+static void poll_classes(struct requests *r)
+{
+	r->poll_ns = r->env->now_ns - r->env->now_ns % POLL_NS + POLL_NS;
+	r->polled_epoch = r->view->epoch;
+	for (size_t i = 0; i < WAIT_CLASS_COUNT; i++)
+		if (r->class[i]->poll)
+			r->class[i]->poll(r);
+}
+
 void requests_turn(struct requests *r)
 {
 	for (size_t i = 0; r->turns[i]; i++)
 		r->turns[i](r);
+	if (r->env->now_ns >= r->poll_ns || r->view->epoch != r->polled_epoch)
+		poll_classes(r);
 }
 
 static uint64_t first_expiry(const struct requests *r)

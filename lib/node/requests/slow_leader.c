@@ -12,7 +12,7 @@ enum {
 	HEARTBEAT_BYTES = 300,          /* they bypass the measurement of the links */
 	PAUSE_PERIODS_MAX = 8,
 	ROUND_TRIP_STEP_MS = 8,
-	INPUT_SAMPLES = 16,
+	INPUT_SAMPLES = 8,
 };
 
 /* Sets of members have one bit per position in `members`. */
@@ -36,7 +36,6 @@ struct slow_leader {
 	} complaint;
 	char failed[WIRE_NAME_BYTES_MAX + 1];   /* the target of the last transfer, which has failed if this node still leads */
 	double input_share;             /* a moving average of the heartbeats at which this node had unread input */
-	uint64_t input_sampled_ns;
 };
 
 uint64_t slow_leader_faster_rate(const struct requests *r, uint64_t rate)
@@ -92,11 +91,9 @@ void slow_leader_receive_result(struct requests *r, struct wire_text sender, con
 static void sample_input(struct requests *r)
 {
 	struct slow_leader *s = r->slow_leader;
+	bool had_input = r->env->now_ns - r->view->backlogged_ns < r->env->options->heartbeat_ns;
 
-	if (r->env->now_ns - s->input_sampled_ns < r->env->options->heartbeat_ns)
-		return;
-	s->input_share += ((r->view->backlogged_ns > s->input_sampled_ns) - s->input_share) / INPUT_SAMPLES;
-	s->input_sampled_ns = r->env->now_ns;
+	s->input_share += (had_input - s->input_share) / INPUT_SAMPLES;
 }
 
 static bool has_complaint(const struct requests *r)
@@ -223,8 +220,10 @@ static void finish_survey(struct requests *r)
 /* A priority is not worth failing writes, and a requested transfer waits for one large write. */
 static bool must_abandon_backlog(const struct requests *r)
 {
-	return r->view->draining && backlog_is_excessive(r, consensus_is_slow(r->consensus, r->env->id)) &&
-	       !requests_transfers_for_priority(r) && consensus_is_replaceable(r->consensus);
+	if (!r->view->draining || requests_transfers_for_priority(r))
+		return false;
+	return (consensus_is_slow(r->consensus, r->env->id) ? backlog_outlasts_timeout(r) : backlog_is_excessive(r)) &&
+	       consensus_is_replaceable(r->consensus);
 }
 
 /* --- The class --- */
@@ -240,7 +239,7 @@ static void close_class(struct requests *r)
 	free(r->slow_leader);
 }
 
-static void turn(struct requests *r)
+static void poll(struct requests *r)
 {
 	struct slow_leader *s = r->slow_leader;
 	uint64_t now_ns = r->env->now_ns, rate;
@@ -248,7 +247,7 @@ static void turn(struct requests *r)
 	if (!r->view->leads)
 		return;
 	if (s->epoch != r->view->epoch)
-		*s = (struct slow_leader){ .epoch = r->view->epoch, .input_sampled_ns = now_ns };
+		*s = (struct slow_leader){ .epoch = r->view->epoch };
 	sample_input(r);
 	if (must_abandon_backlog(r)) {
 		consensus_resign(r->consensus);
@@ -262,4 +261,4 @@ static void turn(struct requests *r)
 	}
 }
 
-const struct wait_class slow_leader_class = { .open = open_class, .close = close_class, .turn = turn };
+const struct wait_class slow_leader_class = { .open = open_class, .close = close_class, .poll = poll };

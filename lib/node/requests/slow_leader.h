@@ -9,7 +9,7 @@
  * An overload or a complaint starts a survey.  The leader then transfers the leadership to the follower with the most fast links,
  * if those reach a quorum.  Otherwise it repeats the survey after a pause.  follower_links.h is the followers' side.
  *
- * A transfer drains the backlog first.  If that is excessive, the leader resigns instead, and its writes fail as indefinite.
+ * A transfer drains the backlog first.  If that takes longer than a request timeout, the leader resigns instead, and its writes fail as indefinite.
  *
  * The field `links` travels in the messages of the protocol:
  *

@@ -65,6 +65,8 @@ struct wait_class {
 	void (*resume)(struct requests *, const struct origin *, struct wire_text body, uint64_t index);
 	/* Runs in each turn, after the committed entries were applied. */
 	void (*turn)(struct requests *);
+	/* Runs after that, but only in the first turn of each tenth of a second, or of an epoch. */
+	void (*poll)(struct requests *);
 	/* When the class needs a turn for another reason than a request's deadline, or UINT64_MAX. */
 	uint64_t (*deadline)(const struct requests *);
 	/* Fails the requests whose deadline has passed, usually with wait_expire. */
@@ -96,9 +98,10 @@ struct requests {
 	struct ledger ledger;                                   /* of those queues */
 	struct queue *queue[WAIT_CLASS_COUNT];
 	/* The parts of the classes that each turn visits.  Each list ends with nullptr. */
-	const struct queue *queues[WAIT_CLASS_COUNT + 1];
+	struct queue *queues[WAIT_CLASS_COUNT + 1];
 	void (*turns[WAIT_CLASS_COUNT + 1])(struct requests *);
 	uint64_t (*deadlines[WAIT_CLASS_COUNT + 1])(const struct requests *);
+	uint64_t poll_ns, polled_epoch;                         /* when the classes are next polled; the epoch at the last time */
 	struct forward_history *forward_history;                /* forward_receive.c */
 	WAIT_CLASSES(WAIT_CLASS_STATE)
 };
