@@ -10,12 +10,15 @@
 
 #include <stdlib.h>
 
+static const uint64_t PAUSE_NS = 10'000'000;
+
 enum { DELAYS_PER_TIMEOUT = 4 };
 
 struct delay_watch {
 	uint64_t epoch;
 	bool leads;
 	uint64_t mark, marked_ns;       /* the write is complete once this position is; 0: there is none */
+	uint64_t pause_end_ns;          /* the next write is followed from then on */
 	uint64_t least_ns;              /* the shortest wait in this epoch */
 };
 
@@ -30,7 +33,7 @@ static void close_class(struct requests *r)
 	free(r->delay_watch);
 }
 
-static void turn(struct requests *r)
+static void watch(struct requests *r)
 {
 	const struct queue *forwarded = r->queue[WAIT_CLASS_forwarded];
 	uint64_t complete = r->view->leads ? r->view->commit : forwarded->popped, now_ns = r->env->now_ns;
@@ -43,12 +46,22 @@ static void turn(struct requests *r)
 			outbox_measure_idle_links(r->outbox);
 		return;
 	}
-	if (w->mark)
+	if (w->mark) {
 		w->least_ns = earlier(w->least_ns, now_ns - w->marked_ns);
+		w->mark = 0;
+		w->pause_end_ns = now_ns + PAUSE_NS;
+		return;
+	}
 	w->mark = r->view->leads ? storage_last_index(r->storage) : queue_position(forwarded, nullptr);
 	if (w->mark <= complete)
 		w->mark = 0;
 	w->marked_ns = now_ns;
+}
+
+static void turn(struct requests *r)
+{
+	if (r->env->now_ns >= r->delay_watch->pause_end_ns)
+		watch(r);
 }
 
 const struct wait_class delay_watch_class = { .open = open_class, .close = close_class, .turn = turn };
