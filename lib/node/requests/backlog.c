@@ -24,6 +24,7 @@ struct part {
 
 struct episode {
 	uint64_t first_ns, last_ns;     /* of its congested samples; 0: there is no episode */
+	uint64_t mean_rate;             /* over about a request timeout, so that a brief stall causes no refusal */
 	uint64_t admitted;              /* the backlog at its start, and the writes since */
 	uint64_t largest, largest_ns;   /* its largest write, and when that was last in the backlog */
 };
@@ -154,6 +155,11 @@ static bool sample_leader(struct requests *r)
 	return load.unsent;
 }
 
+static uint64_t blend(uint64_t mean, uint64_t value, double weight)
+{
+	return weight >= 1 ? value : (uint64_t)((1 - weight) * (double)mean + weight * (double)value);
+}
+
 /* The writes that have queued behind a large one need about two request timeouts more. */
 static void continue_episode(struct requests *r, bool is_congested)
 {
@@ -168,6 +174,10 @@ static void continue_episode(struct requests *r, bool is_congested)
 		return;
 	if (!e->first_ns)
 		*e = (struct episode){ .first_ns = now_ns, .admitted = b->bytes };
+	if (now_ns - e->first_ns <= backlog_period_ns(r))
+		e->mean_rate = b->rate;
+	else
+		e->mean_rate = blend(e->mean_rate, b->rate, (double)(now_ns - e->last_ns) / (double)options->request_timeout_ns);
 	e->last_ns = now_ns;
 	if (b->largest >= e->largest || now_ns - e->largest_ns > 2 * options->request_timeout_ns)
 		e->largest = b->largest;
@@ -213,7 +223,7 @@ static void sample(struct requests *r)
 	b->sampled_ns = r->env->now_ns;
 	track_peak(r);
 	b->bytes += write_batch(r).bytes;
-	b->limit = later(link_bytes_in(b->rate, r->env->options->request_timeout_ns / 4 * 3),
+	b->limit = later(link_bytes_in(later(b->rate, b->episode.mean_rate), r->env->options->request_timeout_ns / 4 * 3),
 			 backlog_is_measured(r) && b->rate > 1 ? LIMIT_MIN : UNMEASURED_LIMIT);
 }
 
