@@ -101,10 +101,12 @@ static void draw_weak_nodes(uint64_t count)
 static uint64_t draw_uplink(uint64_t count)
 {
 	bool must_stay = has.equal_links || has.single_write;
-	uint64_t link_kbit = must_stay ? 1000 : DRAW(300, 600, 600, 1000);
+	uint64_t link_kbit = has.five_nodes ? DRAW(300, 600) : DRAW(300, 600, 600, 1000);
 
 	if (!has.weak_uplink)
 		return 300;
+	if (must_stay)
+		link_kbit = 1000;
 	draw_put("uplink_shared", has.shared_uplink);
 	draw_put("uplink_kbit", has.shared_uplink ? link_kbit * (count - 1) : link_kbit);
 	return link_kbit;
@@ -133,7 +135,8 @@ static void draw_room(struct buf *plan)
 /* A sustained load is far above or far below the capacity of a slow uplink, so that the right decision is clear. */
 static void draw_load(uint64_t link_kbit)
 {
-	uint64_t bytes = has.light_load ? DRAW(1500, 10000) : DRAW(1500, 20000, 20000, 20000, 300 * link_kbit);
+	uint64_t small_bytes = 5 * link_kbit, large_bytes = 300 * link_kbit;    /* 25 fill the link for 1 s, and one for 2.4 s */
+	uint64_t bytes = has.light_load ? DRAW(1500, 10000) : DRAW(small_bytes, 20000, 20000, 20000, large_bytes);
 	bool lacks_room = has.weak_memory || has.weak_volume;
 
 	draw_put("load_entrance", has.weak_entrance ? AT_WEAK_NODE : DRAW(AT_HEALTHY_NODE, AT_LEADER));
@@ -154,7 +157,7 @@ static void draw_times(void)
 	uint64_t from_ms = has.late_weakness ? 500 + draw_below(3000) : 0;
 	uint64_t load_ms = has.single_write || has.equal_links || !is_weak ? SHORT_LOAD_MS : LOAD_MS;
 
-	if (has.weak_preferred && load_ms == LOAD_MS && draw_chance(25))
+	if (has.weak_preferred && load_ms == LOAD_MS && !has.five_nodes && draw_chance(20))
 		load_ms = BACKOFF_LOAD_MS;
 	draw_put("unequal_ms", from_ms + load_ms);
 	draw_put("slow_from_ms", from_ms);
@@ -182,6 +185,8 @@ void draw_unequal(struct buf *plan)
 	draw_put("rate_kbit", DRAW(0, 0, 100000));
 	draw_weak_nodes(count);
 	draw_put("weak_disk_ms", has.weak_disk ? DRAW(100, 500, 2000) : 0);
+	/* The witness hashes these buckets after each entry. */
+	buf_puts(plan, "knob KV_DELETION_BUCKETS 16\n");
 	draw_room(plan);
 	draw_load(draw_uplink(count));
 	draw_times();

@@ -60,7 +60,7 @@ static bool may_give_way(const struct node *n)
  * Until a leader has measured a link, its first window can delay the heartbeats. If the link was fast until then, the window
  * may also hold an unfragmented value and up to a second of the load.
  */
-static bool has_unmeasured_links(const struct node *n)
+bool unequal_has_unmeasured_links(const struct node *n)
 {
 	uint64_t since_ns = MAX(first_led_ns[n - world.node], slowdown_ns);
 	uint64_t in_flight_bytes = FIRST_WINDOW_BYTES;
@@ -104,13 +104,13 @@ void unequal_judge_election(const struct node *previous, const struct node *lead
 {
 	struct backoff *backoff = &backoffs[previous - world.node];
 
-	if (is_requested || (leader == previous && has_unmeasured_links(leader)))
+	if (is_requested || (leader == previous && unequal_has_unmeasured_links(leader)))
 		return;
 	if (priority_of(leader) > priority_of(previous))
 		tell("%s IS PREFERRED", leader->name);
 	else if (may_give_way(previous))
 		*backoff = (struct backoff){ world.now_ns, MAX(FIRST_BACKOFF_NS, BACKOFF_FACTOR * backoff->length_ns) };
-	else if (!has_unmeasured_links(previous))
+	else if (!unequal_has_unmeasured_links(previous))
 		found(text_of("unequal nodes: the leader changes although %s", why_leader_should_stay(previous)),
 		      "from %s to %s at %" PRIu64 " ms", previous->name, leader->name, world.now_ns / MS);
 	judge_return(previous, leader);

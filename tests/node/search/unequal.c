@@ -16,6 +16,7 @@ static struct requested_transfer {
 	const struct call *attempt;
 	struct node *target;
 	uint64_t epoch;                 /* at that attempt */
+	bool may_time_out;              /* that attempt has met a leader with unmeasured links */
 	bool is_over;
 } transfer;
 
@@ -118,10 +119,11 @@ static void start_transfer(void)
 		return;
 	transfer.attempt = request_transfer(transfer.target);
 	transfer.epoch = epoch;
+	transfer.may_time_out = unequal_has_unmeasured_links(leader);
 	unequal_note_transfer();
 }
 
-/* The request may fail if the leader has handed over to another node by itself. */
+/* The request may also fail if the leader has handed over to another node by itself. */
 static void follow_transfer(void)
 {
 	const struct call *c = transfer.attempt;
@@ -130,7 +132,7 @@ static void follow_transfer(void)
 		return;
 	if (c->reply && world.now_ns < c->replied_ns + RETRY_NS)
 		return;
-	if (code_of(c->reply) != NO_ERROR && epoch != transfer.epoch) {
+	if (code_of(c->reply) != NO_ERROR && (epoch != transfer.epoch || transfer.may_time_out)) {
 		start_transfer();
 		return;
 	}

@@ -63,6 +63,8 @@ void unequal_judge_election(const struct node *previous, const struct node *lead
 void unequal_note_leader(const struct node *);
 /* The uplinks have become slow during the load. */
 void unequal_note_slowdown(void);
+/* True while the first data on the node's slow uplink may delay its heartbeats beyond an election timeout. */
+bool unequal_has_unmeasured_links(const struct node *);
 /* Writes may be delayed, because a client has requested a transfer. */
 void unequal_note_transfer(void);
 void unequal_judge_writes(void);
