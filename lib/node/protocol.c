@@ -154,6 +154,16 @@ bool node_admit_register(struct node *node, size_t bytes, bool grows)
 	return space_admit_register(node->space, bytes, grows);
 }
 
+bool node_register_fits_quorum(const struct node *node, size_t len)
+{
+	return space_register_fits_quorum(node->space, len);
+}
+
+bool node_may_send_register(const struct node *node, const char *peer, size_t len)
+{
+	return space_may_send_register(node->space, peer, len);
+}
+
 bool node_may_move_register(const struct node *node, struct store_pos record, size_t bytes)
 {
 	return space_may_move_register(node->space, record, bytes);

@@ -283,10 +283,12 @@ void node_reset(struct node *, uint64_t index);
  */
 struct wire_text node_entry(struct node *, uint64_t index);
 
-/* May the driver append this much for its own purposes?  See space/space.h, also for the next three. */
+/* May the driver append this much for its own purposes?  See space/space.h, also for the next six. */
 bool node_log_fits(const struct node *, size_t bytes);
 bool node_register_fits(struct node *, size_t bytes);
 bool node_admit_register(struct node *, size_t bytes, bool grows);
+bool node_register_fits_quorum(const struct node *, size_t len);
+bool node_may_send_register(const struct node *, const char *peer, size_t len);
 bool node_may_move_register(const struct node *, struct store_pos record, size_t bytes);
 bool node_claim_register_move(struct node *);
 

@@ -135,6 +135,13 @@ overwrite() {
 	assert_no_exit
 }
 
+@test "a leader whose volume is too small for one write hands over, and that write succeeds" {
+	start_on 2m 64m 64m
+	kv transfer n1
+	request_has "\"type\":\"write\",\"key\":\"a\",\"value\":\"$(printf %01200000d 0)\"" write_ok
+	grep -q "node 'n1' is transferring leadership: its disk is full" log
+}
+
 @test "a leader with room refuses a write for which no majority has room" {
 	start_on 64m 4m 4m
 	kv transfer n1

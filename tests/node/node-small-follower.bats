@@ -2,6 +2,7 @@
 # A follower whose memory budget is too small for a value.  NODE names the tool that the nodes are.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
 # inputs: $NODE paxos-node netfault
+# shellcheck disable=SC2030,SC2031 # the tests of registers set NODE for themselves
 
 load ../lib/setup
 load unequal.bash
@@ -16,7 +17,7 @@ begin() {
 
 # The value is in the store at 5 s, and is deleted at 9 s.  The options are those of all nodes.
 assert_stall_and_recovery() {
-	send 5000 n1 '"type":"write","key":"small","value":1'
+	send 5000 n1 "\"type\":\"write\",\"key\":\"small\",\"value\":\"$(text 200000)\""
 	send 6000 n3 '"type":"status"'
 	send 8900 n3 '"type":"status"'
 	send 9000 n1 '"type":"delete","key":"large"'
@@ -56,6 +57,32 @@ assert_stall_and_recovery() {
 	assert_stall_and_recovery
 }
 
+@test "a follower stalls before a short transaction whose reply it has no memory for, and continues from a snapshot" {
+	begin 100000
+	put_value 2000 n1
+	send 2100 n1 "\"type\":\"txn\",\"txn\":[$(yes '["r","large",null]' | head -n 40 | paste -sd,),[\"d\",1]]"
+	send 4000 n3 '"type":"status"'
+	run_nodes 5s 1G 1G 8M
+	assert_reply 2100 .type txn_ok
+	assert_reply 4000 '[.memory_low, .counters.snapshots_installed]' '[false,1]'
+	grep -q "'n3' is low on memory: .* because a command or its reply is too large for it" log
+}
+
+# bats test_tags=long
+@test "a follower survives the stored replies of concurrent reads, and recovers when their sessions are idle" {
+	begin 400000
+	put_value 2000 n1
+	for id in {2100..2140}; do
+		send "$id" n1 "\"type\":\"read\",\"key\":\"large\",\"session\":\"s$((id % 4))\",\"seq\":$(((id - 2096) / 4))"
+	done
+	fault 2500 restart n3
+	send 3000 n3 '"type":"status"'
+	send 400000 n3 '"type":"status"'
+	run_nodes 401s 1G 1G 8M
+	assert_reply 3000 .memory_low true
+	assert_reply 400000 '[.memory_low, .keys]' '[false,1]'
+}
+
 @test "a follower refuses a request or a reply that it cannot pass on, wherever the msg_id is" {
 	begin 5000000
 	put_value 2000 n3
@@ -86,10 +113,42 @@ assert_stall_and_recovery() {
 	NODE=paxos-node
 	begin 2000000
 	send 2000 n1 '"type":"change","instance":"r","from":null,"to":"@"'
-	send 3000 n2 '"type":"change","instance":"r"'
-	send 4000 n3 '"type":"status"'
-	run_nodes 5s 1G 1G 8M
-	assert_reply 3000 .value 2000000
-	assert_reply 4000 .memory_low true
+	send 2500 n3 '"type":"change","instance":"r"'
+	send 9000 n2 '"type":"change","instance":"r"'
+	send 9500 n3 '"type":"status"'
+	run_nodes 10s 1G 1G 8M
+	assert_reply 2500 .type error
+	assert_reply 9000 .value 2000000
+	assert_reply 9500 '[.memory_low, .counters.bytes_in < 7000000]' '[true,true]'
 	grep -q "'n3' is low on memory: .* it has dropped a register's value" log
+}
+
+@test "a proposer refuses a register's value that no quorum could store, and the register stays usable" {
+	NODE=paxos-node
+	begin 2000000
+	send 2000 n2 '"type":"change","instance":"r","from":null,"to":"@"'
+	send 3000 n2 '"type":"change","instance":"r","from":null,"to":1'
+	run_nodes 4s 8M 1G 8M
+	assert_regex "$(reply 2000 .text)" '^out of memory: '
+	assert_reply 3000 .type change_ok
+}
+
+@test "a small learner stalls at a value, and joins when the key is deleted" {
+	begin 3000000
+	put_value 2000 n1
+	send 3000 n1 '"type":"join","node":"n4"'
+	send 5000 n4 '"type":"status"'
+	send 6000 n1 '"type":"delete","key":"large"'
+	send 12000 n1 '"type":"join","node":"n4"'
+	run_nodes 14s 1G 1G 1G '8M --join'
+	assert_reply 5000 .memory_low true
+	assert_reply 12000 .type join_ok
+}
+
+@test "a follower that restarts with a smaller budget does not apply the large entry in its log, and recovers" {
+	begin 3000000
+	put_value 2000 n1
+	send 2500 n1 '"type":"write","key":"small","value":0'
+	fault 3000 restart n3
+	FIRST_RUN="mkdir $PWD/{id}.started 2>/dev/null && exec $NODE;" assert_stall_and_recovery
 }

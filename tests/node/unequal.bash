@@ -24,16 +24,17 @@ fault() {
 }
 
 # run_nodes UNTIL BUDGET...: runs one node per budget, which options may follow.  The node with the budget 8M also has a hard limit.
+# FIRST_RUN is a command that precedes each node.
 run_nodes() {
 	local nodes=() i=0 budget limit
 	for budget in "${@:2}"; do
 		limit=
 		[[ $budget != 8M* || -n ${SAN:-} ]] || limit='ulimit -d 12288;'
-		nodes+=(-n "n$((++i))=$limit exec $NODE --memory $budget")
+		nodes+=(-n "n$((++i))=${FIRST_RUN:-} $limit exec $NODE --memory $budget")
 	done
 	touch plan
-	timeout 100 netfault --lockstep --scratch --seed 1 --delay 1ms --until "$1" --plan "$PWD/plan" "${nodes[@]}" <requests 2>log |
-		jq -c '.body | .value |= if type == "string" then length else . end' >replies
+	timeout 100 netfault --lockstep --scratch --seed 1 --delay 1ms --until "$1" --plan "$PWD/plan" --members n1,n2,n3 "${nodes[@]}" \
+		<requests 2>log | jq -c '.body | .value |= if type == "string" then length else . end' >replies
 	run ! grep -E "node 'n.' (ended with status|was killed by signal (6|11))" log
 }
 

@@ -14,6 +14,7 @@ static const char too_many_requests[] =
 static const char too_many_registers[] = "there are too many registers: the limit is 81920 for all clients together";
 static const char not_a_proposer[] = "this node lacks the proposer role, or is not a member of a cluster";
 static const char no_room[] = "this node has no disk space to log the register's value";
+static const char no_memory[] = WIRE_MEMORY_FULL "no quorum of the acceptors has room for a value of this size";
 static const char no_value[] = "the register has no value";
 static const char different_value[] = "the register has a different value";
 static const char written_by_propose[] = "the register was decided by 'propose' and cannot be changed";
@@ -62,12 +63,12 @@ static void reply_with_value(struct register_proposer *proposer, const struct pr
 	node_answer(proposer->node, p->number, (struct wire_text){ b->at, b->len });
 }
 
-static void refuse_for_room(struct register_proposer *proposer, const struct proposal *p)
+static void refuse_for_room(struct register_proposer *proposer, const struct proposal *p, const char *why)
 {
 	if (p->may_have_effect)
 		node_refuse(proposer->node, p->number, WIRE_TIMEOUT, unknown_outcome);
 	else
-		node_refuse(proposer->node, p->number, WIRE_UNAVAILABLE, no_room);
+		node_refuse(proposer->node, p->number, WIRE_UNAVAILABLE, why);
 }
 
 /* Removes a proposal that the core is still running. */
@@ -260,8 +261,10 @@ static bool select_value(struct register_proposer *proposer, struct proposal *p,
 
 static void start_phase2(struct register_proposer *proposer, struct proposal *p, struct paxos_in *next)
 {
-	if (!register_room_admits_value(proposer->node, p)) {
-		refuse_for_room(proposer, p);
+	bool lacks_memory = p->proposes_requested && !node_register_fits_quorum(proposer->node, proposal_value(p).len);
+
+	if (lacks_memory || !register_room_admits_value(proposer->node, p)) {
+		refuse_for_room(proposer, p, lacks_memory ? no_memory : no_room);
 		cancel(proposer, p, next);
 		return;
 	}
@@ -296,7 +299,7 @@ void register_proposer_shed_newest(struct register_proposer *proposer, struct pa
 
 	assert(proposer->proposals.count > 0);
 	p = &proposer->proposals.at[proposer->proposals.count - 1];
-	refuse_for_room(proposer, p);
+	refuse_for_room(proposer, p, no_room);
 	cancel(proposer, p, next);
 }
 

@@ -86,6 +86,8 @@ static void send_page(struct register_sender *sender, const struct paxos_message
 		return;
 	if (build_page(sender, m) < m->count)
 		part.more = true;
+	if (!node_may_send_register(sender->node, m->peer, sender->page.len))
+		return;
 	line = outgoing_begin(sender->voter, &part);
 	buf_puts(line, ",\"registers\":[");
 	buf_add(line, sender->page.at, sender->page.len);
@@ -105,13 +107,23 @@ static struct wire_text proposed_value(const struct register_sender *sender, con
 	return register_table_value(sender->table, m->instance);
 }
 
+static size_t value_len(const struct register_sender *sender, const struct paxos_message *m)
+{
+	const struct stored_register *stored;
+
+	if (m->type != PAXOS_PROMISE)
+		return proposed_value(sender, m).len;
+	stored = register_table_find(sender->table, m->instance);
+	return stored ? stored->len : 0;
+}
+
 static void send_with_value(struct register_sender *sender, const struct paxos_message *m)
 {
 	struct shipment shipment = { .lane = LANE_OTHER, .label = outgoing_label(m), .tracked = true, .expires = true };
 	struct buf *line;
 
 	assert(m->instance);
-	if (outgoing_is_in_transit(sender->node, m->peer, &shipment))
+	if (outgoing_is_in_transit(sender->node, m->peer, &shipment) || !node_may_send_register(sender->node, m->peer, value_len(sender, m)))
 		return;
 	line = outgoing_begin(sender->voter, m);
 	if (m->type == PAXOS_PROMISE)

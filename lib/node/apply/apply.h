@@ -53,6 +53,8 @@ struct apply_hooks {
 	/* The offsets of key and value that were saved when that write was parsed, or zeros.  The indexes increase. */
 	void (*write_places)(struct node *, uint64_t index, struct kv_places *);
 
+	/* Called only while the counters have `limits_replies`.  False: no entry is applied until apply_resume. */
+	bool (*may_apply)(struct node *, struct wire_text entry);
 	/* Disk space for snapshots: see the space_snapshot_* functions of the same names in space/space.h. */
 	bool (*snapshot_fits)(struct node *);
 	bool (*snapshot_may_write)(struct node *, uint64_t received, size_t bytes);
@@ -82,6 +84,8 @@ void apply_load_finished(struct apply *);
 
 /* Submits committed entries, but only so many that the turn stays short enough for heartbeats. */
 void apply_run(struct apply *);
+/* Ends the pause that the hook may_apply has started. */
+void apply_resume(struct apply *);
 /* True if another apply_run would make progress. */
 bool apply_is_behind(const struct apply *);
 /* True if nothing is left to submit, no reply of the machine is outstanding, and no snapshot is in progress. */

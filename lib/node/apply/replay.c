@@ -24,7 +24,7 @@ void apply_record_loaded(struct apply *a)
 	while (replays && a->applied < commit) {
 		struct wire_text entry = storage_cached_entry(a->storage, a->applied + 1);
 
-		replays = entry.p && may_replay(a, entry);
+		replays = entry.p && may_replay(a, entry) && apply_has_memory(a, entry);
 		if (replays)
 			apply_silently(a, entry, commit);
 	}

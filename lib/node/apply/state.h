@@ -23,6 +23,7 @@ struct apply {
 	uint64_t applied, submitted;
 	uint64_t prefetched;            /* the last entry that was announced to the machine's `expect` */
 	struct buf reply;               /* of the command that is being submitted */
+	bool is_paused;                 /* by the hook may_apply */
 	bool replay_is_void;            /* the log has replaced an entry that replay.c has used */
 
 	struct snapshots snapshots;
@@ -33,6 +34,13 @@ struct apply {
 	struct mismatch_file mismatch_file;
 	struct poison poison;
 };
+
+/* False if the memory is too small for the reply to the next entry.  Applying is then paused. */
+static inline bool apply_has_memory(struct apply *a, struct wire_text entry)
+{
+	a->is_paused = a->is_paused || (a->env->counters->memory.limits_replies && !a->hooks->may_apply(a->env->node, entry));
+	return !a->is_paused;
+}
 
 /* For replay.c: applies the next entry to the store, before any client or protocol runs. */
 void apply_silently(struct apply *, struct wire_text entry, uint64_t commit);

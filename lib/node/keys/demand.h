@@ -19,6 +19,16 @@ struct kv_demand {
 
 /* `unapplied_bytes`: of the commands that will run first, and may add larger values.  An invalid request has no demand. */
 struct kv_demand kv_demand(const struct kv *, struct wire_text body, uint64_t unapplied_bytes);
+
+/* The reply that a command would have in the present state.  The estimate is close, and ignores the short fields. */
+struct kv_reply_demand {
+	uint64_t bytes;
+	uint64_t stored_bytes;          /* the same if its session stores it; else 0 */
+	uint64_t session_bytes;         /* of the other replies that the session will then have */
+};
+
+struct kv_reply_demand kv_reply_demand(const struct kv *, struct wire_text command);
+
 /* An upper bound of `operation_bytes` for this many operations. */
 uint64_t kv_operation_bytes(uint64_t count);
 /* An upper bound of `operation_bytes` for any request in this text, without parsing it. */

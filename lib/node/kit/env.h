@@ -32,6 +32,7 @@ struct counters {
 		uint64_t watch_bytes, replaced_snapshot_bytes;
 		uint64_t spare_bytes;   /* see budget.h */
 		uint64_t longest_line_bytes;    /* that the node can hold and pass on; 0: any */
+		bool limits_replies;    /* the memory is too small for the replies to some entries */
 		bool output_is_backed_up;       /* see outbox_is_backed_up */
 		bool is_scarcer;        /* than disk space, so it explains any lack of room */
 	} memory;                       /* present values, not totals */

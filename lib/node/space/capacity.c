@@ -41,7 +41,7 @@ int64_t capacity_largest_snapshot(const struct capacity *c)
 
 bool capacity_memory_is_scarcer(const struct capacity *c)
 {
-	if (memory_holds_files(c->memory) || c->stall->too_large_index || c->stall->avoids_peak)
+	if (memory_holds_files(c->memory) || stall_is_for_memory(c->stall))
 		return true;
 	return !c->stall->lacks_snapshot && c->ctx.env->options->memory.bytes && memory_room(c->memory) <= state_room_on_disk(c);
 }
@@ -62,6 +62,8 @@ static const char *stall_cause(const struct stall *stall)
 {
 	if (stall->too_large_index)
 		return "; it has stopped following the log, because a snapshot is too large for it";
+	if (stall->holds_entry)
+		return "; it has stopped following the log, because a command or its reply is too large for it";
 	return stall->avoids_peak ? "; it has stopped following the log, because a write is too large for it" : "";
 }
 

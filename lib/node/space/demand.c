@@ -10,7 +10,6 @@ enum {
 	COPIES_OF_AN_ENTRY = 5,         /* at a follower: in the input, the log's buffer and cache, the state and the history */
 	COPIES_OF_UNAPPLIED = 2,        /* those that an earlier entry will still have after it is applied */
 	COPIES_OF_A_FORWARD = 5,        /* in the input, a queue, the batch, the output and the lane */
-	COPIES_OF_A_REGISTER = 10,      /* those of an entry, and of the promises to the proposers that read it */
 };
 
 struct demand {
@@ -61,13 +60,6 @@ bool demand_follower_avoids_peak(const struct demand *d, struct entries_cost cos
 		return true;
 	room -= COPIES_OF_UNAPPLIED * capacity_in_flight(d->capacity, (struct space_batch){});
 	return cost.peak > room && *view->leader && !view->leads && !d->reports->is_needed;
-}
-
-/* The state has room for the copies of its largest register, and a sender with as little room has judged the value itself. */
-bool demand_registers_fit(const struct demand *d, struct wire_text sender, size_t len)
-{
-	return len < consensus_registers(d->ctx.consensus).largest_bytes + LONG_MESSAGE_BYTES ||
-	       reports_peer_lacks_memory(d->reports, sender) || COPIES_OF_A_REGISTER * (int64_t)len <= memory_for_transit(d->memory);
 }
 
 int64_t demand_peak_of_request(struct demand *d, struct wire_text body, int64_t room)

@@ -28,8 +28,6 @@ bool demand_may_forward(struct demand *, size_t len);
 int64_t demand_peak_of_message(const struct demand *, struct wire_text body);
 /* True if this follower has to drop the entries for their peak. */
 bool demand_follower_avoids_peak(const struct demand *, struct entries_cost);
-/* False if this acceptor has to drop the sender's message about registers. */
-bool demand_registers_fit(const struct demand *, struct wire_text sender, size_t len);
 
 /* Adds the claim of an accepted write.  SPACE_WAIT: the claim does not fit yet, and `wanted` is set to its size. */
 enum space_verdict demand_claim(struct demand *, struct space_batch, struct wire_text body, int64_t *wanted);

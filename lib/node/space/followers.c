@@ -70,7 +70,13 @@ static bool exceeds_memory(const struct followers *f, struct peer_limits limits)
 
 bool followers_may_send_snapshot(const struct followers *f, const char *peer)
 {
-	return !exceeds_memory(f, reports_peer_limits(f->reports, wire_text_of(peer)));
+	const struct peer_report *p = reports_of_peer(f->reports, wire_text_of(peer));
+
+	if (!p)
+		return true;
+	if (p->dispensable && p->snapshot_room > 0 && (int64_t)apply_snapshot_status(f->ctx.apply).bytes > p->snapshot_room)
+		return false;
+	return !exceeds_memory(f, p->limits);
 }
 
 /* A state that is small enough may still have a session whose stored replies make too long a line. */
@@ -117,8 +123,13 @@ static void replace_log_by_snapshot(struct followers *f, uint64_t complete, cons
 			followers_trim_log(f, true);
 		return;
 	}
-	if (snapshot.taking || f->ctx.env->now_ns < f->snapshot_for_peer_ns || !state_may_fit(f, room) ||
-	    apply_index(f->ctx.apply) <= later(snapshot.index, complete))
+	if (snapshot.taking || f->ctx.env->now_ns < f->snapshot_for_peer_ns || !state_may_fit(f, room))
+		return;
+	/* The peer has stored an entry that it does not apply.  The protocol sends a snapshot only in place of entries. */
+	if (complete >= storage_last_index(f->ctx.storage) && view_can_propose(consensus_view(f->ctx.consensus)) &&
+	    disk_log_fits(f->disk, 2 * (size_t)RECORD_BYTES) && consensus_propose(f->ctx.consensus, &TEXT("{\"type\":\"noop\"}"), 1))
+		env_repeat_turn(f->ctx.env);
+	if (apply_index(f->ctx.apply) <= later(snapshot.index, complete))
 		return;
 	apply_request_snapshot(f->ctx.apply);
 	f->snapshot_for_peer_ns = f->ctx.env->now_ns + PAUSE_TIMEOUTS * f->ctx.env->options->election_max_ns +

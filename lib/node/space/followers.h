@@ -20,7 +20,7 @@ struct followers;
 struct followers *followers_new(const struct capacity *, const struct reports *);
 /* Drops the log before the newest snapshot.  `urgent`: its space is needed.  True: part of it stays for a follower. */
 bool followers_trim_log(struct followers *, bool urgent);
-/* False if the newest snapshot is known to exceed the peer's memory. */
+/* False if the newest snapshot is known to exceed the peer's room. */
 bool followers_may_send_snapshot(const struct followers *, const char *peer);
 /* See space_follower_shortfall. */
 int64_t followers_shortfall(const struct followers *);

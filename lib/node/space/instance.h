@@ -6,6 +6,7 @@
 #define NODE_SPACE_INSTANCE_H
 
 #include "lib/node/space/compaction.h"
+#include "lib/node/space/replies.h"
 #include "lib/node/space/space.h"
 
 struct space {
@@ -18,6 +19,7 @@ struct space {
 	struct quorum *quorum;
 	struct clients *clients;
 	struct demand *demand;
+	struct replies *replies;
 	struct admit *admit;
 	struct snapshot_gate *gate;
 	struct followers *followers;

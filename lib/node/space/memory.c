@@ -14,15 +14,17 @@ enum {
 	COPIES_OF_A_SESSION = 2,
 	COPIES_OF_A_LINE = 3,           /* of a snapshot, beside its record: while it is read, or written again */
 	WHOLE_LINE_BYTES = (2 << 20) + (64 << 10),      /* a peer may send this much without fragments */
-	PROGRAM_BYTES = 4 << 20,        /* that an empty node has mapped */
+	PROGRAM_BYTES = 7 << 20,        /* that a node has mapped, with the buffers that it keeps, whatever its state is */
 	TRANSIT_BYTES_MIN = 3 << 20,    /* for the messages of the usual size */
 	IMPORT_SESSION_BYTES = 8 << 20, /* those of `kv import` do not make a tiny budget low */
+	SLACK_BYTES_MAX = PROGRAM_BYTES + IMPORT_SESSION_BYTES / COPIES_OF_A_SESSION * COPIES_OF_A_LINE,
+	SAMPLE_BYTES = 64 << 10,
 	GROWTH_PER_LOGGED_BYTE = 12,    /* at most, by a transaction of tiny keys */
 };
 
 static const uint64_t COPIES_STAY_NS = 1000 * MS;      /* after their value is deleted */
 
-/* A tiny budget has no room for the session of `kv import`, so that may use what the system grants beyond --memory. */
+/* A tiny budget has no room for the program and the session of `kv import`.  They may use what the system grants beyond --memory. */
 static int64_t find_slack(const struct memory_limit *budget)
 {
 	uint64_t granted;
@@ -30,7 +32,7 @@ static int64_t find_slack(const struct memory_limit *budget)
 	if (!budget->bytes || strcmp(budget->source, "--memory") != 0)
 		return 0;
 	granted = memory_limit().bytes;
-	return (int64_t)MIN(granted - MIN(granted, budget->bytes), IMPORT_SESSION_BYTES / COPIES_OF_A_SESSION * (uint64_t)COPIES_OF_A_LINE);
+	return (int64_t)MIN(granted - MIN(granted, budget->bytes), SLACK_BYTES_MAX);
 }
 
 void memory_start(struct memory_account *m)
@@ -131,6 +133,12 @@ static uint64_t longest_line(const struct memory_account *m)
 	return (uint64_t)MAX(bytes, WHOLE_LINE_BYTES);
 }
 
+/* Of any request within the documented limits.  It also covers all stored replies. */
+static int64_t largest_peak(const struct memory_account *m)
+{
+	return (int64_t)(COPIES_OF_A_REQUEST * m->ctx.env->options->line_max + 2 * kv_operation_bytes(KV_TXN_OPS_MAX));
+}
+
 void memory_measure(struct memory_account *m)
 {
 	struct kv *keys = apply_keys(m->ctx.apply);
@@ -155,8 +163,10 @@ void memory_measure(struct memory_account *m)
 	m->files = file_bytes(m);
 	host_memory_update(&m->host, &m->ctx, (struct budget_use){ m->state, m->files, m->expected_peak });
 	m->below_limit = limit(m) - m->state - m->files - m->host.taken;
-	m->per_snapshot_byte = keys ? (double)store.state / (double)kv_snapshot_bytes(keys) : 0;
+	/* The memory of a small store consists of its empty tables. */
+	m->per_snapshot_byte = keys && kv_snapshot_bytes(keys) >= SAMPLE_BYTES ? (double)store.state / (double)kv_snapshot_bytes(keys) : 0;
 	m->ctx.env->counters->memory.longest_line_bytes = longest_line(m);
+	m->ctx.env->counters->memory.limits_replies = keys && memory_for_transit(m) < largest_peak(m);
 	set_limits(m, keys, (int64_t)store.gaps);
 }
 
@@ -165,10 +175,18 @@ bool memory_holds_files(const struct memory_account *m)
 	return m->ctx.env->options->is_volatile && has_budget(m) && !m->ctx.env->options->memory.counts_mappings;
 }
 
+/*
+ * A node without free space ignores its peers, and can receive no snapshot.  So a follower lends the room for the copies of a value
+ * to its files, and a leader lends a margin of it.
+ */
 void memory_measure_as_disk(const struct memory_account *m, struct store_space *disk)
 {
+	int64_t bytes = m->below_limit + m->value_copies;
+
+	if (consensus_view(m->ctx.consensus)->leads)
+		bytes = MIN(bytes, MAX(m->below_limit, m->margin));
 	disk->total = (uint64_t)limit(m);
-	disk->free = (uint64_t)MAX(m->below_limit, 0);
+	disk->free = (uint64_t)MAX(bytes, 0);
 }
 
 /* The room for the state.  The files of --volatile shrink when a write needs their room. */
@@ -269,7 +287,7 @@ int64_t memory_for_peak(const struct memory_account *m)
 /* The last third of a tiny budget reserve does not hold the program. */
 static int64_t program_excess(const struct memory_account *m)
 {
-	return MAX(PROGRAM_BYTES - reserve_bytes(m) / 3, 0);
+	return MAX(PROGRAM_BYTES - reserve_bytes(m) / 3 - m->slack, 0);
 }
 
 /* A follower may hold a value whose copies exceed its budget, and then lacks that room. */
@@ -283,6 +301,14 @@ int64_t memory_for_transit(const struct memory_account *m)
 	return MAX(room, TRANSIT_BYTES_MIN);
 }
 
+/* The state has room for the copies of its largest register. */
+int64_t memory_longest_register(const struct memory_account *m)
+{
+	int64_t stored = (int64_t)consensus_registers(m->ctx.consensus).largest_bytes, added = memory_for_transit(m) / COPIES_OF_A_REGISTER;
+
+	return MAX(stored + LONG_MESSAGE_BYTES, added);
+}
+
 bool memory_fits_write(const struct memory_account *m, struct space_write w)
 {
 	if (!has_budget(m))
@@ -292,9 +318,7 @@ bool memory_fits_write(const struct memory_account *m, struct space_write w)
 
 bool memory_fits_any_write(const struct memory_account *m)
 {
-	int64_t len = (int64_t)m->ctx.env->options->line_max, operations = (int64_t)kv_operation_bytes(KV_TXN_OPS_MAX);
-
-	return !has_budget(m) || (m->longest_write == len && memory_for_transit(m) >= COPIES_OF_A_REQUEST * len + 2 * operations);
+	return !has_budget(m) || (m->longest_write == (int64_t)m->ctx.env->options->line_max && memory_for_transit(m) >= largest_peak(m));
 }
 
 void memory_expect_peak(struct memory_account *m, int64_t bytes)
@@ -361,11 +385,11 @@ bool memory_fits_snapshot(struct memory_account *m, uint64_t bytes, uint64_t lin
 
 struct load_room memory_for_loading(const struct memory_account *m)
 {
-	int64_t room = ROOM_UNLIMITED;
+	int64_t room = ROOM_UNLIMITED, unused_slack = MAX(m->slack - MAX(PROGRAM_BYTES - reserve_bytes(m) / 3, 0), 0);
 
 	if (has_budget(m))
 		room = MAX(room_without_keys(m) + reserve_bytes(m) / 3 * 2 - program_excess(m), 0);
-	return (struct load_room){ room, room + m->slack };
+	return (struct load_room){ room, room + unused_slack };
 }
 
 static bool line_fits(uint64_t state_bytes, uint64_t len, int64_t room)
@@ -379,6 +403,14 @@ bool memory_lines_fit(const struct memory_account *m, uint64_t state_bytes, stru
 	if (!apply_keys(m->ctx.apply))
 		return line_fits(0, MAX(longest.of_other, longest.of_session), room.any);
 	return line_fits(state_bytes, longest.of_other, room.any) && line_fits(state_bytes, longest.of_session, room.session);
+}
+
+bool memory_can_read_values(const struct memory_account *m)
+{
+	const struct kv *keys = apply_keys(m->ctx.apply);
+	struct kv_memory store = keys ? kv_memory(keys) : (struct kv_memory){};
+
+	return line_fits(store.state, store.largest_record, memory_for_loading(m).session);
 }
 
 bool memory_values_fit(const struct memory_account *m, struct load_room room)

@@ -19,7 +19,10 @@
 
 /* A peak of this size always fits, so that the batches of kv and kv-redis delete at any budget. */
 enum { SMALL_PEAK_BYTES = 8 << 20 };
-enum { COPIES_OF_A_REQUEST = 6 };       /* in the input, a queue, the log and the lanes */
+enum {
+	COPIES_OF_A_REQUEST = 6,        /* in the input, a queue, the log and the lanes */
+	COPIES_OF_A_REGISTER = 10,      /* at an acceptor: also in the promises to the proposers that read it */
+};
 
 /* The last measurement. */
 struct memory_account {
@@ -36,7 +39,7 @@ struct memory_account {
 	int64_t files;                  /* of --volatile */
 	int64_t below_limit;            /* the bytes up to the state's limit; negative above it */
 	int64_t margin;
-	int64_t slack;                  /* by which the copies of a session may exceed a budget that nothing enforces */
+	int64_t slack;                  /* the memory that the system grants beyond the budget, up to a limit */
 	int64_t write_copies;           /* the number of copies that one write makes */
 	int64_t longest_write;          /* that fits and grows the state; at most the longest line of a client */
 	/* The memory per byte of a snapshot: of this state, and of the last one from a peer that was too large. */
@@ -72,6 +75,8 @@ int64_t memory_for_claims(const struct memory_account *);
 uint64_t memory_for_backups(const struct memory_account *);
 /* The room for the copies of a line that this node has not judged itself.  Without a budget, it is unlimited. */
 int64_t memory_for_transit(const struct memory_account *);
+/* The longest message about registers for which this node has the memory. */
+int64_t memory_longest_register(const struct memory_account *);
 /* False if this node would refuse the write for its peak, or for the growth of the state. */
 bool memory_fits_write(const struct memory_account *, struct space_write);
 /* False if some request within the documented limits would not fit. */
@@ -90,6 +95,8 @@ struct load_room { int64_t any, session; };
 struct load_room memory_for_loading(const struct memory_account *);
 /* False if a state that takes this much memory has a long line whose copies exceed the room. */
 bool memory_lines_fit(const struct memory_account *, uint64_t state_bytes, struct longest_lines, struct load_room);
+/* False if the system would not grant the copies for a read of this node's largest value. */
+bool memory_can_read_values(const struct memory_account *);
 /* False if this node has a value with which a follower with that room would be above its ceiling. */
 bool memory_values_fit(const struct memory_account *, struct load_room);
 void memory_forget_offered_snapshot(struct memory_account *);

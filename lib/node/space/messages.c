@@ -57,11 +57,17 @@ static bool must_drop_entries(struct space *s, struct entries_cost cost)
 	return false;
 }
 
-/* Only the driver knows what a message about a register will log: see space_admit_register. */
+static void note_dropped_register(struct space *s, size_t len)
+{
+	admit_note_dropped(s->admit, len);
+	reports_note_dropped_register(&s->reports);
+}
+
+/* Only the driver knows what such a message will log: see space_admit_register.  A sender with as little room has judged its peak. */
 static bool must_drop_registers(struct space *s, const struct wire_line *line, int64_t peak)
 {
-	if (peak && !demand_registers_fit(s->demand, line->src, line->body.len)) {
-		admit_note_dropped(s->admit, line->body.len);
+	if (peak && (int64_t)line->body.len > memory_longest_register(&s->memory) && !reports_peer_lacks_memory(&s->reports, line->src)) {
+		note_dropped_register(s, line->body.len);
 		return true;
 	}
 	memory_expect_peak(&s->memory, peak);
@@ -77,7 +83,8 @@ bool space_must_drop(struct space *s, const struct wire_line *line)
 	uint64_t index = 0;
 	size_t bytes;
 
-	if (!peak && !s->stall.dropping && !snapshot_gate_awaits_retry(s->gate) && has_plenty(s, line->body.len))
+	if (!peak && !s->stall.dropping && !s->stall.holds_entry && !snapshot_gate_awaits_retry(s->gate) &&
+	    has_plenty(s, line->body.len))
 		return false;
 	capacity_measure_if_older(&s->capacity, peak ? 0 : FRESH_NS);
 	/* Any message can append a vote, and the floor has room for only so many. */
@@ -100,7 +107,7 @@ bool space_must_drop(struct space *s, const struct wire_line *line)
 void space_note_oversized(struct space *s, struct wire_text sender, size_t len, bool has_entries)
 {
 	if (!has_entries) {
-		admit_note_dropped(s->admit, len);
+		note_dropped_register(s, len);
 		return;
 	}
 	note_entries(s, (struct entries_cost){
@@ -110,9 +117,12 @@ void space_note_oversized(struct space *s, struct wire_text sender, size_t len, 
 	stall_set_dropping(&s->stall, false, true);
 }
 
+/* A node that has restarted with a smaller budget may hold a value that it has no memory to read.  The next entry would stall it. */
 bool space_is_stalled(const struct space *s)
 {
-	return stall_is_active(&s->stall);
+	if (stall_is_active(&s->stall))
+		return true;
+	return s->memory.is_low && !reports_leader_lacks_memory(&s->reports) && !memory_can_read_values(&s->memory);
 }
 
 /* --- Reports --- */

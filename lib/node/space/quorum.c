@@ -65,9 +65,8 @@ static bool is_quorum(const struct quorum *q, const struct survey *v, uint64_t s
 static int64_t peak_room_of(const struct quorum *q, const char *name)
 {
 	struct peer_limits limits = reports_peer_limits(q->reports, wire_text_of(name));
-	uint64_t budget = q->ctx.env->options->memory.bytes;
 
-	return !budget || limits.budget < budget ? limits.peak_room : ROOM_UNLIMITED;
+	return reports_budget_is_smaller(q->reports, limits) ? limits.peak_room : ROOM_UNLIMITED;
 }
 
 static void survey(const struct quorum *q, struct survey *v)

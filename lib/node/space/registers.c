@@ -9,6 +9,8 @@
 
 #include <sys/param.h>
 
+enum { REGISTER_FIELDS_BYTES = 4096 };  /* of a message, beside the value */
+
 static int64_t record_room(const struct space *s)
 {
 	const struct disk *disk = &s->disk;
@@ -33,6 +35,20 @@ bool space_admit_register(struct space *s, size_t bytes, bool grows)
 	if (!s->capacity.is_exhausted)
 		admit_wait_for_disk(s->admit, bytes);
 	return false;
+}
+
+/* A value that only this node had accepted would block the register, because each later ballot would adopt it. */
+bool space_register_fits_quorum(const struct space *s, size_t len)
+{
+	return len + REGISTER_FIELDS_BYTES < LONG_MESSAGE_BYTES ||
+	       COPIES_OF_A_REGISTER * (int64_t)(len + REGISTER_FIELDS_BYTES) <= quorum_peak_room(s->quorum);
+}
+
+bool space_may_send_register(const struct space *s, const char *peer, size_t len)
+{
+	struct peer_limits limits = reports_peer_limits(&s->reports, wire_text_of(peer));
+
+	return (int64_t)len <= limits.register_room || !reports_budget_is_smaller(&s->reports, limits);
 }
 
 bool space_register_may_be_added(const struct space *s)

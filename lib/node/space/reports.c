@@ -9,9 +9,13 @@
 
 /* A long entry that a stalled peer has dropped is sent again at this rate: 11 MB take about 18 minutes. */
 enum { RESEND_NS_PER_BYTE = 100'000 };
+enum { RESEND_FREELY_BYTES = 16 << 10 };
+
+static const uint64_t REGISTER_ROOM_STATED_NS = 600'000 * MS;
 
 static const struct peer_limits no_limits = {
-	.write_room = ROOM_UNLIMITED, .peak_room = ROOM_UNLIMITED, .load_room = { ROOM_UNLIMITED, ROOM_UNLIMITED },
+	.write_room = ROOM_UNLIMITED, .peak_room = ROOM_UNLIMITED, .register_room = ROOM_UNLIMITED,
+	.load_room = { ROOM_UNLIMITED, ROOM_UNLIMITED },
 };
 
 const struct peer_report *reports_of_peer(const struct reports *r, struct wire_text name)
@@ -56,6 +60,11 @@ static void put_room(struct buf *message, const char *name, int64_t room)
 		buf_printf(message, ",\"%s\":%jd", name, (intmax_t)room);
 }
 
+static size_t long_dropped_bytes(const struct stall *stall)
+{
+	return stall->dropping && stall->dropped.len > RESEND_FREELY_BYTES ? stall->dropped.len : 0;
+}
+
 static void put_limits(const struct reports *r, struct buf *message)
 {
 	const struct memory_account *memory = r->capacity->memory;
@@ -66,14 +75,15 @@ static void put_limits(const struct reports *r, struct buf *message)
 		put_room(message, "write_room", memory->longest_write);
 		put_room(message, "peak_room", memory_for_transit(memory));
 	}
+	if (r->ctx.env->now_ns < r->states_register_room_ns)
+		put_room(message, "register_room", memory_longest_register(memory));
 	if (stall_is_active(stall)) {
 		struct load_room room = reports_load_room(r);
 
 		put_room(message, "load_room", room.any);
 		put_room(message, "session_room", room.session);
 	}
-	if (stall_is_at_long_message(stall))
-		wire_put_unless_zero(message, "dropped_bytes", stall->dropped.len);
+	wire_put_unless_zero(message, "dropped_bytes", long_dropped_bytes(stall));
 	wire_put_unless_zero(message, "refused_snapshot", stall->too_large_index);
 	buf_putc(message, '}');
 }
@@ -82,7 +92,7 @@ static bool has_limits(const struct reports *r)
 {
 	const struct stall *stall = r->capacity->stall;
 
-	return !memory_fits_any_write(r->capacity->memory) || stall_is_at_long_message(stall) || stall->too_large_index;
+	return !memory_fits_any_write(r->capacity->memory) || long_dropped_bytes(stall) || stall_is_for_memory(stall);
 }
 
 void reports_put(struct reports *r, const char *peer, struct buf *message)
@@ -106,6 +116,11 @@ void reports_put(struct reports *r, const char *peer, struct buf *message)
 		buf_puts(message, ",\"dispensable\":true");
 	else if (p && p->backlog)
 		buf_printf(message, ",\"backlog\":%ju", (uintmax_t)p->backlog);
+}
+
+void reports_note_dropped_register(struct reports *r)
+{
+	r->states_register_room_ns = r->ctx.env->now_ns + REGISTER_ROOM_STATED_NS;
 }
 
 void reports_advise(struct reports *r, size_t position, bool dispensable, uint64_t backlog)
@@ -138,18 +153,19 @@ static int64_t parse_room(const struct wire_value *field)
 /* Release 0.7.0 sends no limits, and its budget only while it has little room. */
 static struct peer_limits parse_limits(const struct wire_value *object, uint64_t memory_budget)
 {
-	enum { BUDGET, WRITE_ROOM, PEAK_ROOM, LOAD_ROOM, SESSION_ROOM, DROPPED_BYTES, REFUSED_SNAPSHOT, FIELDS };
+	enum { BUDGET, WRITE_ROOM, PEAK_ROOM, REGISTER_ROOM, LOAD_ROOM, SESSION_ROOM, DROPPED_BYTES, REFUSED_SNAPSHOT, FIELDS };
 	struct peer_limits limits = no_limits;
 	struct wire_value field[FIELDS];
 
 	limits.budget = memory_budget;
 	if (object->kind != WIRE_OTHER || *object->json.p != '{')
 		return limits;
-	wire_body(WIRE_NAMES("budget", "write_room", "peak_room", "load_room", "session_room", "dropped_bytes", "refused_snapshot"),
-		  object->json, field);
+	wire_body(WIRE_NAMES("budget", "write_room", "peak_room", "register_room", "load_room", "session_room", "dropped_bytes",
+			     "refused_snapshot"), object->json, field);
 	wire_u64(&field[BUDGET], &limits.budget);
 	limits.write_room = parse_room(&field[WRITE_ROOM]);
 	limits.peak_room = parse_room(&field[PEAK_ROOM]);
+	limits.register_room = parse_room(&field[REGISTER_ROOM]);
 	limits.load_room = (struct load_room){ parse_room(&field[LOAD_ROOM]), parse_room(&field[SESSION_ROOM]) };
 	wire_u64(&field[DROPPED_BYTES], &limits.dropped_bytes);
 	wire_u64(&field[REFUSED_SNAPSHOT], &limits.refused_snapshot);
@@ -253,6 +269,11 @@ bool reports_peer_lacks_memory(const struct reports *r, struct wire_text name)
 bool reports_leader_lacks_memory(const struct reports *r)
 {
 	return reports_peer_lacks_memory(r, wire_text_of(consensus_view(r->ctx.consensus)->leader));
+}
+
+bool reports_budget_is_smaller(const struct reports *r, struct peer_limits limits)
+{
+	return !r->ctx.env->options->memory.bytes || limits.budget < r->ctx.env->options->memory.bytes;
 }
 
 struct load_room reports_load_room(const struct reports *r)

@@ -29,6 +29,7 @@ struct peer_limits {
 	uint64_t budget;
 	int64_t write_room;             /* the longest growing write for which the peer has the memory as a leader */
 	int64_t peak_room;              /* the largest peak of a write that it can store as a follower */
+	int64_t register_room;          /* after it has dropped a message about registers: the longest one that it accepts */
 	/* Of a stalled peer: */
 	struct load_room load_room;
 	uint64_t dropped_bytes;         /* the length of the message that it has dropped, if that is long */
@@ -55,10 +56,13 @@ struct reports {
 	struct peer_report peer[MEMBERS_MAX];   /* those with little room */
 	uint64_t dispensable_epoch;     /* the leader of this epoch has no use for this node; 0: none has stated that */
 	bool is_needed;                 /* the leader needs this node, which has had room for its backlog */
+	uint64_t states_register_room_ns;       /* until this time */
 };
 
 /* Adds this node's fields to a message for the peer. */
 void reports_put(struct reports *, const char *peer, struct buf *message);
+/* This node has dropped a message about registers, and the peers should not repeat it. */
+void reports_note_dropped_register(struct reports *);
 /* Sets the fields that the messages for `peer[position]` have from now on. */
 void reports_advise(struct reports *, size_t position, bool dispensable, uint64_t backlog);
 /* Stores the fields of a peer's message.  True if the peer has had plenty of room until now, and no longer has. */
@@ -77,6 +81,8 @@ bool reports_self_is_dispensable(const struct reports *);
 /* True if the peer, or the leader, has reported little room in a budget that is not larger than this node's. */
 bool reports_peer_lacks_memory(const struct reports *, struct wire_text name);
 bool reports_leader_lacks_memory(const struct reports *);
+/* True if this node has more memory than the peer with these limits. */
+bool reports_budget_is_smaller(const struct reports *, struct peer_limits);
 /* As memory_for_loading.  A leader with as small a budget holds that state itself, so the room is unlimited then. */
 struct load_room reports_load_room(const struct reports *);
 

@@ -18,6 +18,7 @@ struct space *space_new(const struct node_env *env, struct storage *storage, con
 	s->quorum = quorum_new(&s->capacity, &s->reports);
 	s->clients = clients_new(&s->capacity, s->quorum);
 	s->demand = demand_new(&s->capacity, &s->reports);
+	s->replies = replies_new(&s->capacity, &s->reports);
 	s->admit = admit_new(&s->capacity, s->quorum, s->clients, s->demand);
 	s->gate = snapshot_gate_new(&s->capacity, &s->reports);
 	s->followers = followers_new(&s->capacity, &s->reports);
@@ -33,6 +34,7 @@ void space_free(struct space *s)
 	free(s->followers);
 	free(s->gate);
 	free(s->admit);
+	free(s->replies);
 	free(s->demand);
 	free(s->clients);
 	free(s->quorum);
@@ -85,6 +87,7 @@ void space_turn(struct space *s)
 	measure_if_due(s);
 	is_exhausted = !compaction_turn(s->compaction);
 	review_stall(s);
+	replies_review(s->replies);
 	capacity_update_low(&s->capacity, is_exhausted);
 	quorum_note_commit(s->quorum);
 	quorum_update(s->quorum);
@@ -153,6 +156,11 @@ enum space_verdict space_admit_peak(struct space *s, struct space_batch batch, s
 enum space_verdict space_admit_oversized(struct space *s, size_t len)
 {
 	return admit_oversized(s->admit, len);
+}
+
+bool space_may_apply(struct space *s, struct wire_text entry)
+{
+	return replies_may_apply(s->replies, entry);
 }
 
 bool space_is_unfit_to_lead(const struct space *s)

@@ -6,7 +6,7 @@
  *     room            the bytes that a node can still accept for a purpose, such as its state, its log or a snapshot
  *     margin          the bytes by which one write may exceed the room for the state; the disk and the memory each have one
  *     low             a node that has used up its room for the state, and refuses writes that can grow it
- *     stalled         a follower that has stopped following the log, because entries or a snapshot did not fit
+ *     stalled         a follower that has stopped following the log, because entries, a reply or a snapshot did not fit
  *
  *   of the disk:
  *     headroom        the free space beyond what the next snapshot and the moving of old registers need
@@ -97,6 +97,10 @@ int64_t space_log_room(const struct space *);
 bool space_register_fits(struct space *, size_t bytes);
 /* The same.  If they do not fit, the node tries to free that much.  `grows`: they make a value larger. */
 bool space_admit_register(struct space *, size_t bytes, bool grows);
+/* True if a quorum of the acceptors has the memory for a new value of this length. */
+bool space_register_fits_quorum(const struct space *, size_t len);
+/* False if a message with values of this length should be left out, because the peer has no memory for them. */
+bool space_may_send_register(const struct space *, const char *peer, size_t len);
 /* True if the memory has room for a register without a value. */
 bool space_register_may_be_added(const struct space *);
 /* True if this old record may be written again, so that its segment can be dropped. */
@@ -110,6 +114,8 @@ bool space_take_register_move(struct space *);
 bool space_must_drop(struct space *, const struct wire_line *);
 /* A message of the protocol was too long to be received. */
 void space_note_oversized(struct space *, struct wire_text sender, size_t len, bool has_entries);
+/* False if the next entry's reply exceeds the memory.  The node is then stalled until it calls apply_resume. */
+bool space_may_apply(struct space *, struct wire_text entry);
 bool space_is_stalled(const struct space *);
 /* Adds this node's room to a message, unless it has plenty. */
 void space_put_room(struct space *, const char *peer, struct buf *message);

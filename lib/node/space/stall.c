@@ -23,6 +23,11 @@ void stall_set_dropping(struct stall *s, bool lacks_room, bool avoids_peak)
 	s->avoids_peak = avoids_peak;
 }
 
+void stall_set_holding(struct stall *s, bool holds_entry)
+{
+	s->holds_entry = holds_entry;
+}
+
 void stall_forget_long_message(struct stall *s)
 {
 	if (stall_is_at_long_message(s))

@@ -1,5 +1,6 @@
 /*
- * stall: records that this node is stalled, and on what: entries that it has dropped, or a peer's snapshot that it has abandoned.
+ * stall: records that this node is stalled, and on what: entries that it has dropped, an entry that it does not apply,
+ * or a peer's snapshot that it has abandoned.
  *
  * Invariant: the size of the dropped entries is that of the largest message since the log last advanced.
  */
@@ -21,6 +22,7 @@ struct stall {
 	bool avoids_peak;               /* because the memory is too small for their peak */
 	struct entries_cost dropped;    /* the most that a message has needed since the log reached this index, in this epoch */
 	uint64_t dropped_index, dropped_epoch;
+	bool holds_entry;               /* the node does not apply the next entry: see replies.h */
 	bool lacks_snapshot;            /* the node has abandoned a snapshot that a peer was sending */
 	uint64_t lacks_since;           /* the applied index at that time */
 	uint64_t too_large_index;       /* that snapshot would exceed the memory, so a retry is useless; else 0 */
@@ -28,7 +30,13 @@ struct stall {
 
 static inline bool stall_is_active(const struct stall *s)
 {
-	return s->dropping || s->lacks_snapshot;
+	return s->dropping || s->holds_entry || s->lacks_snapshot;
+}
+
+/* True if one entry or snapshot is too large for the memory. */
+static inline bool stall_is_for_memory(const struct stall *s)
+{
+	return s->avoids_peak || s->holds_entry || s->too_large_index;
 }
 
 static inline bool stall_is_at_long_message(const struct stall *s)
@@ -39,6 +47,7 @@ static inline bool stall_is_at_long_message(const struct stall *s)
 /* A message with entries has arrived while the log ends at this index. */
 void stall_note_entries(struct stall *, uint64_t last_index, uint64_t epoch, struct entries_cost);
 void stall_set_dropping(struct stall *, bool lacks_room, bool avoids_peak);
+void stall_set_holding(struct stall *, bool holds_entry);
 void stall_forget_long_message(struct stall *);
 /* The peer's snapshot with this index exceeds the memory. */
 void stall_note_too_large(struct stall *, uint64_t index);

@@ -103,7 +103,7 @@ bool verdict_entries_fit(const struct capacity *c, const struct reports *reports
 	if (bytes && reports_self_is_dispensable(reports)) {
 		int64_t cost = verdict_entries_cost(c, reports, bytes);
 
-		if (disk_snapshot_room(c->disk) - cost < c->disk->needed || memory_below_ceiling(c->memory) < cost)
+		if (c->stall->holds_entry || disk_snapshot_room(c->disk) - cost < c->disk->needed || memory_below_ceiling(c->memory) < cost)
 			return false;
 	}
 	return disk_log_fits(c->disk, bytes);

@@ -155,6 +155,34 @@ static void test_memory(void **state)
 	free(text);
 }
 
+static void test_shortened(void **state)
+{
+	enum { HOLD_BYTES = 4 * LINE_READ_BYTES, FEEDS = 100 };
+	static char middle[LINE_READ_BYTES];
+	struct line_reader r;
+	size_t len;
+	char *line;
+
+	(void)state;
+	memset(middle, 'x', sizeof(middle));
+	line_init(&r, (FEEDS + 1) * sizeof(middle));
+	r.hold_max = HOLD_BYTES;
+	line_feed(&r, "start", 5);
+	for (int i = 0; i < FEEDS; i++) {
+		line_feed(&r, middle, sizeof(middle));
+		assert_int_equal(line_next(&r, &line, &len), LINE_NONE);
+	}
+	line_feed(&r, "end\nnext\n", 9);
+	assert_in_range(r.room, 0, 2 * HOLD_BYTES);
+	assert_int_equal(line_next(&r, &line, &len), LINE_SHORTENED);
+	assert_int_equal(r.full_len, 5 + FEEDS * sizeof(middle) + 3);
+	assert_memory_equal(line, "startx", 6);
+	assert_memory_equal(line + len - 4, "xend", 4);
+	assert_int_equal(line_next(&r, &line, &len), LINE_WHOLE);
+	assert_memory_equal(line, "next", 4);
+	line_release(&r);
+}
+
 static void test_descriptor(void **state)
 {
 	struct line_reader r;
@@ -264,6 +292,7 @@ int main(void)
 		{ "an endless line takes bounded memory, and what follows it is read", test_long_is_bounded, NULL, NULL,
 		  NULL },
 		{ "the longest line takes its length and two reads, and is given back", test_memory, NULL, NULL, NULL },
+		{ "a line beyond hold_max keeps its start, its end and its length", test_shortened, NULL, NULL, NULL },
 		{ "out of a descriptor: any bytes, and a last line without a newline", test_descriptor, NULL, NULL, NULL },
 		{ "a buffer grows at the end and goes at the front", test_buf, NULL, NULL, NULL },
 		{ "numbers and formatted text", test_buf_text, NULL, NULL, NULL },
