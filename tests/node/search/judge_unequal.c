@@ -46,12 +46,13 @@ uint64_t unequal_reply_limit_ns(void)
 
 /* --- Elections --- */
 
-/* A leader may act on what it has measured shortly before its weakness ended. */
+/* A leader may act on what it has measured shortly before its weakness ended. Its followers may have measured later. */
 static bool may_give_way(const struct node *n)
 {
 	bool has_only_slow_uplink = !(n->bit & (nodes_without_room() | set.weak_disk));
+	bool all_are_slow = !healthy_nodes() && unequal_was_weak(n, world.now_ns);
 
-	if (!healthy_nodes() || (has_only_slow_uplink && !set.load_kbit))
+	if (all_are_slow || (has_only_slow_uplink && !set.load_kbit))
 		return false;
 	return unequal_was_weak(n, world.now_ns - MIN(world.now_ns, request_timeout_ns()));
 }
