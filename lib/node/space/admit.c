@@ -109,6 +109,7 @@ enum space_verdict admit_peak(struct admit *a, struct space_batch batch, struct 
 	capacity_measure_if_older(a->capacity, FRESH_NS);
 	if (is_write && !view->leads)
 		return demand_may_forward(a->demand, body.len) ? SPACE_ACCEPT : SPACE_REFUSE;
+	quorum_update(a->quorum);
 	w = long_request(a, body);
 	if (!memory_fits_write(a->capacity->memory, w)) {
 		w.grows = is_write && (!keys || kv_grows(keys, body));

@@ -136,11 +136,19 @@ static void replace_log_by_snapshot(struct followers *f, uint64_t complete, cons
 				  PAUSE_NS_PER_BYTE * apply_state_bytes(f->ctx.apply);
 }
 
+static bool any_peer_wants_snapshot(const struct followers *f)
+{
+	for (size_t i = 0; i < f->reports->count; i++)
+		if (f->reports->peer[i].snapshot_room > 0)
+			return true;
+	return false;
+}
+
 void followers_help_stalled(struct followers *f)
 {
 	struct standing standing;
 
-	if (!f->reports->count || !consensus_view(f->ctx.consensus)->leads)
+	if (!any_peer_wants_snapshot(f) || !consensus_view(f->ctx.consensus)->leads)
 		return;
 	consensus_standing(f->ctx.consensus, &standing);
 	for (uint32_t i = 0; i < standing.members.count; i++) {

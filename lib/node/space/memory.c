@@ -226,6 +226,7 @@ void memory_update_low(struct memory_account *m)
 		m->low_data = m->data;
 	m->is_low = state_room(m) <= 0 || (m->is_low && m->data >= m->low_data && state_room(m) < m->margin / 4);
 	m->longest_write = find_longest_write(m);
+	m->is_limited = m->longest_write < (int64_t)m->ctx.env->options->line_max || memory_for_transit(m) < largest_peak(m);
 }
 
 int64_t memory_room(const struct memory_account *m)
@@ -314,11 +315,6 @@ bool memory_fits_write(const struct memory_account *m, struct space_write w)
 	if (!has_budget(m))
 		return true;
 	return (w.peak <= SMALL_PEAK_BYTES || w.peak <= memory_for_peak(m)) && (!w.grows || memory_needed(m, w) <= memory_room(m));
-}
-
-bool memory_fits_any_write(const struct memory_account *m)
-{
-	return !has_budget(m) || (m->longest_write == (int64_t)m->ctx.env->options->line_max && memory_for_transit(m) >= largest_peak(m));
 }
 
 void memory_expect_peak(struct memory_account *m, int64_t bytes)

@@ -41,6 +41,7 @@ struct memory_account {
 	int64_t margin;
 	int64_t slack;                  /* the memory that the system grants beyond the budget, up to a limit */
 	int64_t write_copies;           /* the number of copies that one write makes */
+	bool is_limited;                /* some request within the documented limits would not fit */
 	int64_t longest_write;          /* that fits and grows the state; at most the longest line of a client */
 	/* The memory per byte of a snapshot: of this state, and of the last one from a peer that was too large. */
 	double per_snapshot_byte, per_offered_byte;
@@ -79,8 +80,6 @@ int64_t memory_for_transit(const struct memory_account *);
 int64_t memory_longest_register(const struct memory_account *);
 /* False if this node would refuse the write for its peak, or for the growth of the state. */
 bool memory_fits_write(const struct memory_account *, struct space_write);
-/* False if some request within the documented limits would not fit. */
-bool memory_fits_any_write(const struct memory_account *);
 /* Takes back the spare memory that such a peak needs. */
 void memory_expect_peak(struct memory_account *, int64_t bytes);
 

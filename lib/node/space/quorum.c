@@ -17,6 +17,7 @@ struct quorum {
 	struct reports *reports;
 	struct room room;
 	int64_t peak_room;
+	uint64_t surveyed_ns;
 	struct {
 		struct space_write write;       /* for which this node has last handed over the leadership */
 		uint64_t until_ns;
@@ -141,7 +142,8 @@ static bool covers(struct room room, struct room needed)
 
 static bool lacks_room(const struct quorum *q, struct space_write w)
 {
-	return !covers(capacity_room(q->capacity), disk_needed_room(q->capacity->disk, w)) || !memory_fits_write(q->capacity->memory, w);
+	return !covers(capacity_room(q->capacity), disk_needed_room(q->capacity->disk, w)) ||
+	       (w.len && !memory_fits_write(q->capacity->memory, w));
 }
 
 /* Replicas have the same state, so a peer with the same budget that reports more room has merely applied less. */
@@ -339,6 +341,7 @@ void quorum_update(struct quorum *q)
 	q->peak_room = ROOM_UNLIMITED;
 	if (!q->reports->count)
 		return;
+	q->surveyed_ns = q->ctx.env->now_ns;
 	survey(q, &v);
 	/* If silence alone breaks the quorum, the disks are not the cause. */
 	set = is_quorum(q, &v, v.responsive | v.self) ? v.responsive | v.self : v.voters;
@@ -347,4 +350,12 @@ void quorum_update(struct quorum *q)
 		q->peak_room = best(q, &v, set, v.peak);
 	}
 	find_dispensable(q, &v);
+}
+
+void quorum_update_if_due(struct quorum *q)
+{
+	if (q->reports->count && !reports_show_shortage(q->reports) && q->ctx.env->now_ns < q->surveyed_ns + FRESH_NS)
+		note_leadership(q);
+	else
+		quorum_update(q);
 }

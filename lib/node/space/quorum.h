@@ -17,6 +17,8 @@ struct quorum *quorum_new(const struct capacity *, struct reports *);
 /* Call once per turn, before quorum_update. */
 void quorum_note_commit(struct quorum *);
 void quorum_update(struct quorum *);
+/* The same, unless the last update is fresh and no peer is short of room. */
+void quorum_update_if_due(struct quorum *);
 /* The room at the last update, without regard to this node's own. */
 struct room quorum_room(const struct quorum *);
 /* The same for the peak of a write.  Only the peers with a smaller budget limit it, because this node judges the peak too. */

@@ -11,6 +11,7 @@
 enum { RESEND_NS_PER_BYTE = 100'000 };
 enum { RESEND_FREELY_BYTES = 16 << 10 };
 
+static const uint64_t LIMITS_LAST_NS = 10 * FRESH_NS;
 static const uint64_t REGISTER_ROOM_STATED_NS = 600'000 * MS;
 
 static const struct peer_limits no_limits = {
@@ -54,10 +55,19 @@ static int64_t reported_log_room(const struct reports *r, struct room room)
 	return MIN(room.log, r->ctx.env->options->lockstep ? (int64_t)DISK_PLENTY_BYTES : (int64_t)WIRE_NUMBER_MAX);
 }
 
-static void put_room(struct buf *message, const char *name, int64_t room)
+/* A node with a small budget adds these fields to every message, for which printf is too slow. */
+static inline void put_number(struct buf *message, const char *name, uint64_t number)
+{
+	buf_puts(message, ",\"");
+	buf_puts(message, name);
+	buf_puts(message, "\":");
+	buf_u64(message, number);
+}
+
+static inline void put_room(struct buf *message, const char *name, int64_t room)
 {
 	if (room < (int64_t)WIRE_NUMBER_MAX)
-		buf_printf(message, ",\"%s\":%jd", name, (intmax_t)room);
+		put_number(message, name, (uint64_t)room);
 }
 
 static size_t long_dropped_bytes(const struct stall *stall)
@@ -70,8 +80,9 @@ static void put_limits(const struct reports *r, struct buf *message)
 	const struct memory_account *memory = r->capacity->memory;
 	const struct stall *stall = r->capacity->stall;
 
-	buf_printf(message, ",\"limits\":{\"budget\":%ju", (uintmax_t)r->ctx.env->options->memory.bytes);
-	if (!memory_fits_any_write(memory)) {
+	buf_puts(message, ",\"limits\":{\"budget\":");
+	buf_u64(message, r->ctx.env->options->memory.bytes);
+	if (memory->is_limited) {
 		put_room(message, "write_room", memory->longest_write);
 		put_room(message, "peak_room", memory_for_transit(memory));
 	}
@@ -92,23 +103,36 @@ static bool has_limits(const struct reports *r)
 {
 	const struct stall *stall = r->capacity->stall;
 
-	return !memory_fits_any_write(r->capacity->memory) || long_dropped_bytes(stall) || stall_is_for_memory(stall);
+	return r->capacity->memory->is_limited || long_dropped_bytes(stall) || stall_is_for_memory(stall);
+}
+
+static bool limits_are_due(struct reports *r, const char *peer, struct peer_report *p)
+{
+	uint64_t *due_ns = p ? &p->limits_due_ns : &r->limits_due_ns;
+
+	if (!p && strcmp(peer, consensus_view(r->ctx.consensus)->leader) != 0)
+		return true;
+	if (r->ctx.env->now_ns < *due_ns)
+		return false;
+	*due_ns = r->ctx.env->now_ns + FRESH_NS;
+	return true;
 }
 
 void reports_put(struct reports *r, const char *peer, struct buf *message)
 {
-	const struct peer_report *p = r->count ? find(r, wire_text_of(peer)) : nullptr;
+	struct peer_report *p = r->count ? find(r, wire_text_of(peer)) : nullptr;
 	struct room room = capacity_room(r->capacity);
-	bool is_limited = has_limits(r);
+	bool is_short = room.state < plenty_bytes(r), is_limited = has_limits(r) && (is_short || limits_are_due(r, peer, p));
 
 	assert(room.state >= 0);
 	assert(room.log >= 0);
 	if (is_limited)
 		put_limits(r, message);
-	if (is_limited || room.state < plenty_bytes(r)) {
-		buf_printf(message, ",\"state_room\":%jd,\"log_room\":%jd", (intmax_t)room.state, (intmax_t)reported_log_room(r, room));
+	if (is_limited || is_short) {
+		put_number(message, "state_room", (uint64_t)room.state);
+		put_number(message, "log_room", (uint64_t)reported_log_room(r, room));
 		if (r->ctx.env->counters->memory.is_scarcer)
-			buf_printf(message, ",\"memory_budget\":%ju", (uintmax_t)r->ctx.env->options->memory.bytes);
+			put_number(message, "memory_budget", r->ctx.env->options->memory.bytes);
 	}
 	if (!room.log && capacity_largest_snapshot(r->capacity) > 0)
 		buf_printf(message, ",\"snapshot_room\":%jd", (intmax_t)capacity_largest_snapshot(r->capacity));
@@ -172,6 +196,12 @@ static struct peer_limits parse_limits(const struct wire_value *object, uint64_t
 	return limits;
 }
 
+/* True if the peer may merely have left out a report that is not due yet. */
+static bool outlasts_silence(const struct reports *r, const struct peer_report *p)
+{
+	return p->limits.write_room != ROOM_UNLIMITED && p->room.state && r->ctx.env->now_ns < p->reported_ns + LIMITS_LAST_NS;
+}
+
 bool reports_receive(struct reports *r, struct wire_text name, const struct wire_value field[SPACE_FIELDS])
 {
 	enum { STATE_ROOM, LOG_ROOM, MEMORY_BUDGET, SNAPSHOT_ROOM, LIMITS, BACKLOG, DISPENSABLE };
@@ -183,7 +213,7 @@ bool reports_receive(struct reports *r, struct wire_text name, const struct wire
 	if (wire_text_is(name, view->leader))
 		note_demand(r, wire_true(&field[DISPENSABLE]), &field[BACKLOG]);
 	if (!wire_u64(&field[STATE_ROOM], &state) || !wire_u64(&field[LOG_ROOM], &log)) {
-		if (p)
+		if (p && !outlasts_silence(r, p))
 			*p = r->peer[--r->count];
 		return false;
 	}
@@ -212,6 +242,14 @@ void reports_forget_old(struct reports *r)
 }
 
 /* --- Queries --- */
+
+bool reports_show_shortage(const struct reports *r)
+{
+	for (const struct peer_report *p = r->peer; p < r->peer + r->count; p++)
+		if (p->limits.write_room == ROOM_UNLIMITED || (uint64_t)MIN(p->room.state, p->room.log) < p->limits.budget / 4)
+			return true;
+	return false;
+}
 
 struct room reports_peer_room(const struct reports *r, const char *name)
 {

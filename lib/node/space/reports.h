@@ -13,7 +13,8 @@
  * Otherwise it adds `backlog`.  Such a node keeps its room for a snapshot, unless it is needed and the backlog fits.
  *
  * A node whose memory is too small for some request reports its room however much that is.  It adds `limits`, because a long
- * request needs many times its length.  So does a stalled node.  struct peer_limits has the fields.
+ * request needs many times its length.  So does a stalled node.  struct peer_limits has the fields.  While it has plenty of
+ * room otherwise, it leaves the report out of most messages, and the receiver keeps the last one for a short time.
  *
  * Invariants: a report counts for at most REPORT_TIMEOUTS election timeouts.  A node never reports negative room.
  */
@@ -46,6 +47,7 @@ struct peer_report {
 	uint64_t backlog;               /* otherwise: the bytes that the peer has to log in order to catch up */
 	uint64_t reported_ns;
 	uint64_t probe_ns;              /* when a stalled peer is next sent entries */
+	uint64_t limits_due_ns;         /* when this node next repeats its limits to the peer */
 	uint64_t sent_epoch, sent_ns;   /* when it last got entries */
 };
 
@@ -56,6 +58,7 @@ struct reports {
 	struct peer_report peer[MEMBERS_MAX];   /* those with little room */
 	uint64_t dispensable_epoch;     /* the leader of this epoch has no use for this node; 0: none has stated that */
 	bool is_needed;                 /* the leader needs this node, which has had room for its backlog */
+	uint64_t limits_due_ns;         /* as in peer_report, for a leader without a report */
 	uint64_t states_register_room_ns;       /* until this time */
 };
 
@@ -69,6 +72,8 @@ void reports_advise(struct reports *, size_t position, bool dispensable, uint64_
 bool reports_receive(struct reports *, struct wire_text peer, const struct wire_value field[SPACE_FIELDS]);
 void reports_forget_old(struct reports *);
 
+/* False if the peers report only because of their limits, and a quarter of each budget is still room for the state. */
+bool reports_show_shortage(const struct reports *);
 /* Unlimited for a peer without a report. */
 struct room reports_peer_room(const struct reports *, const char *name);
 struct peer_limits reports_peer_limits(const struct reports *, struct wire_text name);

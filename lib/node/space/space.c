@@ -4,6 +4,7 @@
 #include "lib/node/space/verdict.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 struct space *space_new(const struct node_env *env, struct storage *storage, const struct outbox *outbox, struct consensus *consensus,
 			struct apply *apply)
@@ -90,7 +91,7 @@ void space_turn(struct space *s)
 	replies_review(s->replies);
 	capacity_update_low(&s->capacity, is_exhausted);
 	quorum_note_commit(s->quorum);
-	quorum_update(s->quorum);
+	quorum_update_if_due(s->quorum);
 	quorum_hand_over(s->quorum, (struct space_write){ .grows = true });
 	clients_update(s->clients);
 	followers_help_stalled(s->followers);
@@ -100,13 +101,23 @@ void space_turn(struct space *s)
 
 /* --- Writes --- */
 
+/* Four times the bytes in flight are more than verdict_of_quorum ever needs. */
+static bool quorum_has_plenty(const struct space *s, int64_t in_flight)
+{
+	struct room room = quorum_room(s->quorum);
+
+	return 4 * in_flight + capacity_shared_room(&s->capacity) < MIN(room.state, room.log);
+}
+
 bool space_is_scarce(struct space *s, struct space_batch batch, size_t len)
 {
 	struct capacity *c = &s->capacity;
 	struct space_write growing = { .len = len, .grows = true };
+	int64_t in_flight;
 
 	capacity_measure_if_older(c, FRESH_NS);
-	if (!s->reports.count && !c->is_low && capacity_in_flight(c, batch) + write_cost(len, false) < c->plenty)
+	in_flight = capacity_in_flight(c, batch) + write_cost(len, false);
+	if (!c->is_low && in_flight < c->plenty && (!s->reports.count || quorum_has_plenty(s, in_flight)))
 		return false;
 	growing.leaves = capacity_shared_room(c);
 	return verdict_of_write(c, s->quorum, batch, growing) != SPACE_ACCEPT ||
