@@ -52,6 +52,19 @@ count_replies() {
 	assert_equal "$(elections)" 1
 }
 
+@test "a leader gives way if its uplink cannot carry the replies to a follower's clients" {
+	{
+		writes 4500 0 1 n1 100000
+		for ((at = 6000; at < 13000; at += 500)); do
+			request $at n2 "\"type\":\"read\",\"key\":4500,\"session\":\"s$at\",\"seq\":1"
+		done
+	} >load
+	simulate 13000 "${SLOW_UPLINK[@]}" <load
+	assert_equal "$(elections)" 1
+	simulate 13000 --delay 1ms --link 'n*>n2:rate=1mbit' <load
+	assert_no_election n1 n2 n3
+}
+
 @test "a follower with a slow uplink causes no handover, and limits what it forwards" {
 	{ overload 5000 17000 n3; small_write 16001 n2; } | in_order | simulate 17000 --delay 1ms --link 'n3>n*:rate=1mbit'
 	assert_equal "$(reply 16001)" write_ok
@@ -86,14 +99,19 @@ count_replies() {
 }
 
 @test "a large write is admitted under overload" {
-	{ overload 5000 15000 n1; writes 14001 0 1 n1 800000; } | in_order | simulate 26000 "${ALL_SLOW[@]}"
-	assert grep -q '"write_ok","in_reply_to":14001' replies
+	{ overload 5000 15000 n1; writes 13001 0 1 n1 30000; writes 14001 0 1 n1 800000; } | in_order | simulate 26000 "${ALL_SLOW[@]}"
+	assert_equal "$(count_replies '"write_ok","in_reply_to":1[34]001')" 2
 }
 
 @test "one large write beside a moderate load causes no handover" {
-	{ writes 5000 100 150 n2 2000; writes 5001 0 1 n2 1000000; } | in_order | simulate 21000 "${SLOW_UPLINK[@]}"
+	{ writes 5000 100 150 n2 8000; writes 5001 0 1 n2 500000; } | in_order | simulate 22000 "${SLOW_UPLINK[@]}"
 	assert_all_writes_succeed
 	assert_no_election n1 n2 n3
+}
+
+@test "a large write does not hide an overload" {
+	{ overload 5000 12000 n2; writes 5001 0 1 n2 3000000; small_write 11001 n2; } | in_order | simulate 12000 "${SLOW_UPLINK[@]}"
+	assert_equal "$(reply 11001) $(elections)" 'write_ok 1'
 }
 
 @test "a transfer completes under overload, and reads continue meanwhile" {
@@ -121,13 +139,35 @@ count_replies() {
 	assert_no_election n1 n2 n3
 }
 
-@test "a transfer to a follower that cannot catch up fails soon, and writes continue" {
+@test "a transfer to a follower that lags far behind throttles large writes, and small ones continue" {
 	{
-		writes 5000 100 40 n1 50000
-		request 9001 n1 '"type":"transfer","to":"n3"'
-		small_write 9002 n1
-	} | simulate 10000 --delay 1ms --link 'n1>n3:rate=1mbit'
-	assert_equal "$(reply 9001), $(reply 9002)" 'the leadership transfer timed out, write_ok'
+		writes 5000 100 200 n1 25000
+		request 11001 n1 '"type":"transfer","to":"n3"'
+		small_write 13001 n1
+		request 13101 n1 '"type":"status"'
+	} | in_order | simulate 20000 --delay 1ms --link 'n1>n3:rate=1mbit'
+	assert_equal "$(grep -o -E '"in_reply_to":(13001|13101|11001)' replies | cut -d : -f 2 | xargs)" '13001 13101 11001'
+	assert_equal "$(reply 11001) $(reply 13001)" 'transfer_ok write_ok'
+	assert grep -q "limits writes until the target of a transfer has caught up" replies
+}
+
+@test "a transfer to a follower that needs minutes to catch up fails soon" {
+	{
+		writes 5000 100 10 n1 500000
+		request 7001 n1 '"type":"transfer","to":"n3"'
+	} | simulate 9000 --delay 1ms --link 'n1>n3:rate=500kbit'
+	assert_equal "$(reply 7001)" 'the leadership transfer timed out'
+}
+
+@test "a leader gives way to a voter that is only a little faster" {
+	writes 5000 100 110 n1 14000 | simulate 16000 --delay 1ms --rate 1400kbit --link 'n1>n*:rate=1mbit'
+	assert_equal "$(elections)" 1
+}
+
+@test "a slow leader gives way although the request timeout is no longer than the election timeout" {
+	node_options=(--election-timeout 500ms-1s --request-timeout 1s)
+	overload 5000 12000 n2 | simulate 12000 "${SLOW_UPLINK[@]}"
+	assert_equal "$(elections)" 1
 }
 
 @test "a node that has given way is not elected when its successor crashes" {
@@ -145,7 +185,7 @@ count_replies() {
 	printf '#!/bin/sh\nexec %s --priority "$([ "$1" = n1 ] && echo 5 || echo 0)"\n' "$NODE" >preferred
 	chmod +x preferred
 	node_options=('{id}')
-	{ overload 5000 25000 n2; statuses 25001; } | NODE=$PWD/preferred simulate 35000 "${SLOW_UPLINK[@]}"
+	{ overload 5000 25000 n2; statuses 25001; } | NODE=$PWD/preferred simulate 40000 "${SLOW_UPLINK[@]}"
 	assert_all_writes_succeed
 	assert_equal "$(grep '"in_reply_to":25001' statuses | jq -r '.body.followers.n1.obstacle // empty')" not_ready
 	assert_equal "$(last_status n2 .leader) $(elections)" '"n1" 2'

@@ -159,6 +159,7 @@ void consensus_stepped(struct consensus *c, const struct stepped *step)
 	view->leads = step->leads;
 	view->transferring &= step->leads && !step->transfer_failed;
 	view->draining &= step->leads;
+	view->throttling &= step->leads;
 	view->leader = step->leader;
 	view->epoch = step->epoch;
 	view->tick_ns = earlier(step->deadline_ns, commit_record_deadline(c));
@@ -203,6 +204,11 @@ bool consensus_is_quorum(const struct consensus *c, uint64_t subset, uint64_t vo
 	if (c->protocol->can_elect)
 		return c->protocol->can_elect(c->driver, subset);
 	return 2 * __builtin_popcountll(subset) > __builtin_popcountll(voters);
+}
+
+bool consensus_can_commit(const struct consensus *c, uint64_t subset, uint64_t voters)
+{
+	return c->protocol->can_commit ? c->protocol->can_commit(c->driver, subset) : consensus_is_quorum(c, subset, voters);
 }
 
 bool consensus_stays_learner(const struct consensus *c, const char *name)

@@ -41,6 +41,7 @@ struct consensus_view {
 	bool leads;
 	bool transferring;              /* this node leads, and is transferring the leadership */
 	bool draining;                  /* it leads, and holds writes back until the target of a transfer has caught up: see drain.h */
+	bool throttling;                /* it drains, but admits some writes */
 	bool has_slow_peers;            /* see successor.h */
 	uint64_t gave_way_ns;           /* when it last started to give up the leadership because of its links, or 0 */
 	uint64_t led_epoch;             /* the last epoch in which this process led, or 0 */
@@ -151,6 +152,11 @@ static inline bool consensus_transfer(struct consensus *consensus, const char *n
 	return !consensus_try_transfer(consensus, name)->refused;
 }
 
+/* The same for a client's request.  Such a transfer throttles the writes if its target lags far behind: see drain.h. */
+const struct outcome *consensus_request_transfer(struct consensus *, const char *name);
+/* While the view is throttling: true if a write of this size may be proposed. */
+bool consensus_spend_drain_credit(struct consensus *, size_t bytes);
+
 /* As a leader whose links are too slow: the first starts a transfer, or returns false, and the second steps down immediately. */
 bool consensus_give_way(struct consensus *, const char *name);
 void consensus_resign(struct consensus *);
@@ -207,6 +213,8 @@ void consensus_standing(const struct consensus *, struct standing *);
 void consensus_status(const struct consensus *, struct standing *);
 /* Can this subset of the voters elect a leader?  Both sets have one bit per position in the configuration. */
 bool consensus_is_quorum(const struct consensus *, uint64_t subset, uint64_t voters);
+/* The same for committing an entry. */
+bool consensus_can_commit(const struct consensus *, uint64_t subset, uint64_t voters);
 /* At a leader: true if this learner has caught up, but lacks the Paxos role to become a voter. */
 bool consensus_stays_learner(const struct consensus *, const char *name);
 /* True once a quorum has stored the committed change of this member.  Poll it before confirming a join or leave. */

@@ -4,6 +4,10 @@
 
 #include <stdio.h>
 
+static const uint64_t MEASURE_NS = 1'000'000'000;
+
+enum { THROTTLE_DIVISOR = 4, THROTTLE_TIMEOUTS = 12 };
+
 enum target_state { TARGET_IS_READY, TARGET_CATCHES_UP, TARGET_IS_LOST };
 
 void drain_note_transfer(struct consensus *c, const char *target)
@@ -28,27 +32,81 @@ static uint32_t find_target(const struct consensus *c, const struct standing *st
 	return best;
 }
 
-/* If the commit has taken long, the disks may be slow, and the target gets as long for its own flush. */
-static bool catches_up(struct consensus *c, const char *name, uint64_t backlog)
+struct target_progress {
+	uint64_t bytes, rate;           /* what it still has to receive, and the rate of its link */
+	uint64_t idle_ns;
+};
+
+/* The core's backlog includes the parts of a message that have already arrived. */
+static struct target_progress measure_target(struct consensus *c, const char *name, uint64_t backlog)
 {
-	const struct node_options *options = c->env->options;
 	struct flow_load load = outbox_link_load(c->outbox, name, LANE_ENTRIES);
 	struct drain *d = &c->drain;
-	uint64_t now_ns = c->env->now_ns, moved_ns = later(d->moved_ns, outbox_entries_delivered_ns(c->outbox, name));
-	uint64_t end_ns = d->committed_ns + options->request_timeout_ns;
 
 	d->longest = later(d->longest, load.first);
-	if (!d->committed_ns)
-		return now_ns - later(moved_ns, d->started_ns) < options->request_timeout_ns;
-	if (now_ns >= end_ns || now_ns - moved_ns >= later(options->election_max_ns, d->committed_ns - d->started_ns))
+	return (struct target_progress){
+		.bytes = later(load.unsent, backlog - earlier(backlog, d->longest)), .rate = load.rate,
+		.idle_ns = c->env->now_ns - later(d->moved_ns, outbox_entries_delivered_ns(c->outbox, name)),
+	};
+}
+
+static bool arrives_by(const struct consensus *c, struct target_progress p, uint64_t end_ns)
+{
+	return c->env->now_ns < end_ns && p.bytes <= link_bytes_in(p.rate, end_ns - c->env->now_ns);
+}
+
+/* --- Throttling --- */
+
+/* The link's rate may be unknown in the first second. */
+static bool throttle(struct consensus *c, struct target_progress p)
+{
+	uint64_t now_ns = c->env->now_ns, timeout_ns = c->env->options->request_timeout_ns, share = p.rate / THROTTLE_DIVISOR;
+	struct drain *d = &c->drain;
+
+	d->credit = earlier(d->credit + link_bytes_in(share, now_ns - d->credited_ns), share);
+	d->credited_ns = d->started_ns = now_ns;
+	d->last = storage_last_index(c->storage);
+	d->committed_ns = 0;
+	c->view.throttling = !arrives_by(c, p, now_ns + timeout_ns / THROTTLE_DIVISOR);
+	p.rate -= share;
+	return p.idle_ns < timeout_ns && p.bytes < WIRE_NUMBER_MAX &&
+	       (now_ns - d->throttled_ns < MEASURE_NS || arrives_by(c, p, d->throttled_ns + THROTTLE_TIMEOUTS * timeout_ns));
+}
+
+/* A write may take half of the credit, so that large ones leave some to small ones. */
+bool consensus_spend_drain_credit(struct consensus *c, size_t bytes)
+{
+	if (bytes > c->drain.credit / 2)
 		return false;
-	/* The backlog includes the parts of a message that have already arrived. */
-	return later(load.unsent, backlog - earlier(backlog, d->longest)) <= link_bytes_in(load.rate, end_ns - now_ns);
+	c->drain.credit -= bytes;
+	return true;
+}
+
+/* --- Draining --- */
+
+/* If the commit has taken long, the disks may be slow, and the target gets as long for its own flush. */
+static bool catches_up(struct consensus *c, struct target_progress p)
+{
+	const struct node_options *options = c->env->options;
+	struct drain *d = &c->drain;
+
+	if (c->view.throttling)
+		return throttle(c, p);
+	if (!d->committed_ns)
+		return earlier(p.idle_ns, c->env->now_ns - d->started_ns) < options->request_timeout_ns;
+	if (p.idle_ns >= later(options->election_max_ns, d->committed_ns - d->started_ns))
+		return false;
+	if (c->view.draining && d->is_requested && !d->throttled_ns && !arrives_by(c, p, c->env->now_ns + options->request_timeout_ns / 2)) {
+		d->throttled_ns = c->env->now_ns;
+		return throttle(c, p);
+	}
+	return (d->is_requested && !c->view.draining) || arrives_by(c, p, d->committed_ns + options->request_timeout_ns);
 }
 
 static enum target_state observe_target(struct consensus *c)
 {
 	struct drain *d = &c->drain;
+	struct target_progress progress;
 	struct standing standing;
 	uint32_t i;
 
@@ -64,7 +122,8 @@ static enum target_state observe_target(struct consensus *c)
 	d->position = standing.match[i] + standing.complete[i];
 	if (!d->committed_ns && c->view.commit >= d->last)
 		d->committed_ns = c->env->now_ns;
-	return catches_up(c, standing.members.member[i].name, standing.backlog[i]) ? TARGET_CATCHES_UP : TARGET_IS_LOST;
+	progress = measure_target(c, standing.members.member[i].name, standing.backlog[i]);
+	return catches_up(c, progress) ? TARGET_CATCHES_UP : TARGET_IS_LOST;
 }
 
 /* A target that has caught up only just before the core's deadline has had no time for its election. */
@@ -86,7 +145,7 @@ void consensus_watch_transfer(struct consensus *c)
 	state = observe_target(c);
 	if (!c->view.draining || state == TARGET_CATCHES_UP)
 		return;
-	c->view.draining = false;
+	c->view.draining = c->view.throttling = false;
 	if (state == TARGET_IS_READY)
 		successor_start_transfer(c, c->drain.target);
 }

@@ -7,6 +7,9 @@
  * New writes would wait for the uncommitted entries anyway, so a drain lasts as long as those make progress.  After their commit,
  * it continues only while the target can be expected to catch up within a request timeout.
  *
+ * If a client has named a target that lags further, the drain starts by throttling.  The leader then admits writes at a quarter of the
+ * rate of the target's link, so that the target gains on it, and small writes continue.  That lasts at most twelve request timeouts.
+ *
  * Invariant: a transfer has at most one drain.
  */
 #ifndef NODE_CONSENSUS_DRAIN_H
@@ -17,7 +20,10 @@
 struct drain {
 	char target[WIRE_NAME_BYTES_MAX + 1];   /* "": the best follower */
 	bool is_allowed;                /* the running transfer has had no drain yet */
-	uint64_t started_ns;            /* of the transfer */
+	bool is_requested;              /* it may throttle */
+	uint64_t throttled_ns;          /* when that has started, or 0 */
+	uint64_t credit, credited_ns;   /* the bytes of the writes that it may admit */
+	uint64_t started_ns;            /* of the transfer, or the end of the throttling */
 	uint64_t last;                  /* the leader's last index at that time */
 	uint64_t committed_ns;          /* when that index was committed, or 0 */
 	uint64_t behind_ns;             /* when the target last lacked that index */

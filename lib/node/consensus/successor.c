@@ -160,3 +160,12 @@ const struct outcome *consensus_try_transfer(struct consensus *c, const char *na
 		drain_note_transfer(c, name);
 	return outcome;
 }
+
+const struct outcome *consensus_request_transfer(struct consensus *c, const char *name)
+{
+	const struct outcome *outcome = consensus_try_transfer(c, name);
+
+	if (!outcome->refused && *name)
+		c->drain.is_requested = true;
+	return outcome;
+}

@@ -276,7 +276,7 @@ static void propose(struct requests *r, struct waiting *w, const char *name)
 		return;
 	}
 	if (kind == ADMIN_TRANSFER)
-		outcome = consensus_try_transfer(r->consensus, name);
+		outcome = consensus_request_transfer(r->consensus, name);
 	else
 		outcome = consensus_step(r->consensus, &(struct event){ .kind = kinds[kind].event, .name = name });
 	if (outcome->refused == REFUSED_NO_TARGET && *name) {

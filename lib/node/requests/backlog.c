@@ -14,7 +14,7 @@ enum {
 	ENVELOPE_BYTES = 32,            /* about what a message adds to each of its entries */
 	PART_BYTES = 4096,
 	PEAK_PERIODS = 4,
-	SHORT_BYTES = 1024,             /* such a write has a sixth more room, so that longer ones cannot crowd it out */
+	SHORT_BYTES = 1024,
 };
 
 /* Consecutive entries.  A part ends with the entry that fills it. */
@@ -25,8 +25,9 @@ struct part {
 struct episode {
 	uint64_t first_ns, last_ns;     /* of its congested samples; 0: there is no episode */
 	uint64_t mean_rate;             /* over about a request timeout, so that a brief stall causes no refusal */
-	uint64_t admitted;              /* the backlog at its start, and the writes since */
-	uint64_t largest, largest_ns;   /* its largest write, and when that was last in the backlog */
+	uint64_t admitted, refused;     /* bytes; the first includes the backlog at its start */
+	uint64_t largest;               /* of its writes */
+	uint64_t remains, remains_ns;   /* the backlog at some time after that write has left it; 0: it has not */
 };
 
 struct backlog {
@@ -98,7 +99,7 @@ static uint64_t quorum_rate(const struct requests *r, const uint64_t *rate, size
 
 		for (size_t other = 0; other < count; other++)
 			subset |= (uint64_t)(rate[other] >= rate[i]) << other;
-		if (rate[i] > best && consensus_is_quorum(r->consensus, subset & voters, voters))
+		if (rate[i] > best && consensus_can_commit(r->consensus, subset & voters, voters))
 			best = rate[i];
 	}
 	return best;
@@ -134,7 +135,7 @@ static bool sample_followers(struct requests *r)
 	if (!bottleneck || bottleneck == UINT64_MAX)
 		return false;
 	b->rate = bottleneck;
-	b->is_saturated = !consensus_is_quorum(r->consensus, spare & voters, voters);
+	b->is_saturated = !consensus_can_commit(r->consensus, spare & voters, voters);
 	drop_committed(b, r->view->commit);
 	for (size_t i = b->first; i < b->count; i++) {
 		b->bytes += b->part[i].bytes;
@@ -160,7 +161,23 @@ static uint64_t blend(uint64_t mean, uint64_t value, double weight)
 	return weight >= 1 ? value : (uint64_t)((1 - weight) * (double)mean + weight * (double)value);
 }
 
-/* The writes that have queued behind a large one need about two request timeouts more. */
+/* A large write explains the backlog that has built up behind it, for as long as that shrinks. */
+static void track_largest(struct requests *r)
+{
+	struct backlog *b = r->backlog;
+	struct episode *e = &b->episode;
+	bool is_due = e->remains_ns && r->env->now_ns - e->remains_ns >= 2 * backlog_period_ns(r);
+
+	if (b->largest > e->largest || (is_due && b->bytes >= e->remains / 16 * 15))
+		e->largest = b->largest;
+	if (b->largest >= e->largest / 4) {
+		e->remains_ns = 0;
+	} else if (is_due || !e->remains_ns) {
+		e->remains = b->bytes;
+		e->remains_ns = r->env->now_ns;
+	}
+}
+
 static void continue_episode(struct requests *r, bool is_congested)
 {
 	const struct node_options *options = r->env->options;
@@ -179,10 +196,7 @@ static void continue_episode(struct requests *r, bool is_congested)
 	else
 		e->mean_rate = blend(e->mean_rate, b->rate, (double)(now_ns - e->last_ns) / (double)options->request_timeout_ns);
 	e->last_ns = now_ns;
-	if (b->largest >= e->largest || now_ns - e->largest_ns > 2 * options->request_timeout_ns)
-		e->largest = b->largest;
-	if (b->largest >= e->largest / 2)
-		e->largest_ns = now_ns;
+	track_largest(r);
 }
 
 bool backlog_is_measured(const struct requests *r)
@@ -234,6 +248,16 @@ static bool has_room_for_any(const struct backlog *b)
 	return b->bytes - b->largest <= b->limit / 2;
 }
 
+/* Writes of the usual size would take each gap, so shorter and longer ones have a sixth more room. */
+static bool fits(const struct backlog *b, uint64_t bytes)
+{
+	uint64_t rest = b->bytes - b->largest;
+
+	if (has_room_for_any(b) || rest + bytes <= b->limit || bytes >= 2 * b->largest)
+		return true;
+	return (bytes <= SHORT_BYTES || bytes > b->largest + b->largest / 16) && rest <= b->limit / 6 * 7;
+}
+
 static void refuse(struct requests *r, const struct origin *from)
 {
 	char text[200];
@@ -248,15 +272,14 @@ static void refuse(struct requests *r, const struct origin *from)
 static enum backlog_verdict judge(struct requests *r, const struct origin *from, uint64_t bytes)
 {
 	struct backlog *b = r->backlog;
-	uint64_t limit;
 
 	if (!b->is_fresh)
 		sample(r);
 	b->is_fresh = true;
-	limit = bytes <= SHORT_BYTES ? b->limit / 6 * 7 : b->limit;
-	if (has_room_for_any(b) || b->bytes - b->largest + bytes <= limit || bytes >= 2 * b->largest)
+	if (fits(b, bytes))
 		return BACKLOG_ACCEPT;
 	if (backlog_is_measured(r)) {
+		b->episode.refused += bytes;
 		refuse(r, from);
 		return BACKLOG_REFUSE;
 	}
@@ -279,10 +302,14 @@ enum backlog_verdict backlog_admit(struct requests *r, const struct origin *from
 }
 
 /* After the wait, the write needs time to reach the successor. */
-bool backlog_refuse_if_long_drain(struct requests *r, const struct origin *from)
+bool backlog_refuse_for_drain(struct requests *r, const struct origin *from, size_t len)
 {
 	const struct backlog *b = r->backlog;
 
+	if (r->view->throttling && !consensus_spend_drain_credit(r->consensus, len + ENVELOPE_BYTES)) {
+		outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "the leader limits writes until the target of a transfer has caught up");
+		return true;
+	}
 	if (!backlog_is_measured(r) || b->bytes <= link_bytes_in(b->rate, r->env->options->request_timeout_ns / 2))
 		return false;
 	refuse(r, from);
@@ -308,13 +335,22 @@ bool backlog_is_congested(const struct requests *r)
 	return r->backlog->episode.first_ns && r->env->now_ns - r->backlog->episode.last_ns <= r->env->options->election_max_ns;
 }
 
-/* Beside one large write, the other writes must use at least 60 % of the links. */
+/* True unless the episode's largest write, and a load that the links could carry without it, explain the backlog. */
+static bool has_lasting_cause(const struct backlog *b)
+{
+	const struct episode *e = &b->episode;
+
+	if (e->admitted + e->refused >= e->largest + link_bytes_in(later(b->rate, e->mean_rate), e->last_ns - e->first_ns) / 8 * 9)
+		return true;
+	return !e->remains_ns && 2 * e->admitted >= 5 * e->largest;
+}
+
 bool backlog_is_overloaded(const struct requests *r)
 {
 	const struct backlog *b = r->backlog;
+	uint64_t delay_ns = earlier(r->env->options->election_max_ns, r->env->options->request_timeout_ns / 4);
 
-	return backlog_is_measured(r) && b->bytes >= link_bytes_in(b->rate, r->env->options->election_max_ns) &&
-	       2 * b->episode.admitted >= 5 * b->episode.largest;
+	return backlog_is_measured(r) && b->bytes >= link_bytes_in(b->rate, delay_ns) && has_lasting_cause(b);
 }
 
 static bool takes_longer(const struct requests *r, uint64_t bytes, uint64_t rate, uint64_t ns)

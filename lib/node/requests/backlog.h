@@ -12,7 +12,7 @@
  *
  * Invariants:
  * - The largest write of a backlog does not count, so a write of any size can be admitted, and does not block others.
- * - A write that is at least twice as large as any in the backlog is admitted, so smaller writes cannot starve it.
+ * - Smaller writes cannot starve a larger one.
  * - One write alone is not an overload.
  */
 #ifndef NODE_REQUESTS_BACKLOG_H
@@ -26,8 +26,8 @@ enum backlog_verdict : uint8_t { BACKLOG_ACCEPT, BACKLOG_HOLD, BACKLOG_REFUSE };
 
 /* Call it before a write is proposed or forwarded.  On BACKLOG_REFUSE, the client has been sent the error.  A follower never holds. */
 enum backlog_verdict backlog_admit(struct requests *, const struct origin *, size_t len);
-/* During a drain (consensus/drain.h): refuses the write, and returns true, if it would wait for over half of its timeout. */
-bool backlog_refuse_if_long_drain(struct requests *, const struct origin *);
+/* During a drain (consensus/drain.h): refuses the write, and returns true, if it is throttled or would wait for long. */
+bool backlog_refuse_for_drain(struct requests *, const struct origin *, size_t len);
 /* True from a BACKLOG_HOLD until it is worth asking again. */
 bool backlog_is_holding(const struct requests *);
 /* The leader has proposed these entries. */
@@ -39,7 +39,7 @@ uint64_t backlog_rate(const struct requests *);
 bool backlog_is_congested(const struct requests *);
 /* True if the episode has lasted a period, and the links were congested for most of the last second. */
 bool backlog_is_measured(const struct requests *);
-/* True if the backlog also delays a write by more than an election timeout. */
+/* True if the backlog also delays a write by an election timeout, or a quarter of a request timeout. */
 bool backlog_is_overloaded(const struct requests *);
 /* True if the backlog needs more than a request timeout. */
 bool backlog_outlasts_timeout(const struct requests *);

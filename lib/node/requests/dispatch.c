@@ -36,7 +36,7 @@ static bool accepts_writes(const struct requests *r)
 {
 	return view_can_propose(r->view) && !storage_is_backlogged(r->storage, write_batch(r).bytes) &&
 	       !space_is_freeing(r->space) && !reply_drop_is_running(r) && !has_too_many_uncommitted(r) &&
-	       !apply_is_outvoted(r->apply) && !r->view->draining && !backlog_is_holding(r);
+	       !apply_is_outvoted(r->apply) && (!r->view->draining || r->view->throttling) && !backlog_is_holding(r);
 }
 
 /* A leader holds a read back while it holds an earlier write of that client. */
@@ -197,7 +197,7 @@ static bool admit_write(struct requests *r, const struct origin *from, uint8_t v
 	struct origin write = *from;
 
 	r->env->counters->writes++;
-	if (duplicate_attach(r, from, body) || (r->view->draining && backlog_refuse_if_long_drain(r, from)))
+	if (duplicate_attach(r, from, body) || (r->view->draining && backlog_refuse_for_drain(r, from, body.len)))
 		return false;
 	write.version = version == 1 || cluster_has_version(r->apply, version) ? 0 : version;
 	if (!accepts_writes(r) || unrouted_has_write_of(r, from) || write.version || upgrade_wait_has_write_of(r, from)) {

@@ -17,7 +17,7 @@ enum purpose : uint8_t { FOR_NOTHING, FOR_SURVEY, FOR_COMPLAINT, FOR_RETURN };
 /* The bytes that this node's log gains per second. */
 struct write_load {
 	uint64_t since_ns, total_bytes; /* at the start of the running measurement */
-	uint64_t rate;                  /* of the one before */
+	uint64_t rate;                  /* of the earlier ones; it falls slowly, because a load may come in bursts */
 };
 
 struct follower_links {
@@ -28,7 +28,8 @@ struct follower_links {
 	uint64_t next_probe_ns, pause_ns;       /* a survey does not wait for that */
 
 	uint64_t gave_way_ns;           /* that of the view, when this class last saw it */
-	uint64_t proven_rate;           /* the load that this node's links have been seen to carry since */
+	bool is_doubted;                /* this node has given way, or has failed in a survey */
+	uint64_t proven_rate;           /* the load that its links have been seen to carry since */
 	struct write_load load;
 };
 
@@ -54,7 +55,7 @@ static void probe(struct requests *r, enum purpose purpose, uint64_t rate)
 	link_probe_start(r, rate);
 }
 
-/* The leader has two periods for the result of the last probe. */
+/* Probes for more than this rate.  The leader has two periods for the result of the last probe. */
 static void probe_if_due(struct requests *r, enum purpose purpose, uint64_t rate)
 {
 	struct follower_links *f = r->follower_links;
@@ -63,6 +64,7 @@ static void probe_if_due(struct requests *r, enum purpose purpose, uint64_t rate
 		return;
 	if (r->env->now_ns - f->next_probe_ns > f->pause_ns)
 		f->pause_ns = 0;
+	rate = slow_leader_faster_rate(r, rate, !f->pause_ns);
 	f->pause_ns = slow_leader_next_pause_ns(r, f->pause_ns);
 	f->next_probe_ns = r->env->now_ns + 2 * backlog_period_ns(r) + f->pause_ns;
 	probe(r, purpose, rate);
@@ -95,14 +97,12 @@ static void join_survey(struct requests *r, uint64_t survey, uint64_t rate)
 static void measure_load(struct requests *r)
 {
 	struct write_load *load = &r->follower_links->load;
-	uint64_t elapsed_ns = r->env->now_ns - load->since_ns, total_bytes = storage_total_bytes(r->storage);
+	uint64_t elapsed_ns = r->env->now_ns - load->since_ns, total_bytes = storage_total_bytes(r->storage), rate;
 
 	if (elapsed_ns < LOAD_PERIODS * backlog_period_ns(r))
 		return;
-	*load = (struct write_load){
-		.since_ns = r->env->now_ns, .total_bytes = total_bytes,
-		.rate = (uint64_t)((double)(total_bytes - earlier(total_bytes, load->total_bytes)) * 1e9 / (double)elapsed_ns),
-	};
+	rate = (uint64_t)((double)(total_bytes - earlier(total_bytes, load->total_bytes)) * 1e9 / (double)elapsed_ns);
+	*load = (struct write_load){ .since_ns = r->env->now_ns, .total_bytes = total_bytes, .rate = later(rate, load->rate / 4 * 3) };
 }
 
 bool follower_links_carry_load(struct requests *r)
@@ -110,24 +110,36 @@ bool follower_links_carry_load(struct requests *r)
 	const struct probe_result *result = link_probe_result(r);
 	struct follower_links *f = r->follower_links;
 
-	if (!f->gave_way_ns)
+	if (!f->is_doubted)
 		return true;
 	if (f->purpose == FOR_RETURN && result->finished_ns && result->reaches_quorum)
 		f->proven_rate = later(f->proven_rate, result->rate / 8 * 7);
 	if (f->load.rate <= f->proven_rate)
 		return true;
-	probe_if_due(r, FOR_RETURN, slow_leader_faster_rate(r, f->load.rate));
+	probe_if_due(r, FOR_RETURN, f->load.rate);
 	return false;
 }
 
-/* The rate of congested links is their capacity. */
-static void note_giving_way(struct requests *r)
+/* The load starts at the rate that was too much. */
+static void doubt(struct requests *r, uint64_t proven_rate, uint64_t load)
 {
 	struct follower_links *f = r->follower_links;
 
+	f->is_doubted = true;
+	f->proven_rate = proven_rate;
+	f->load = (struct write_load){ .since_ns = r->env->now_ns, .total_bytes = storage_total_bytes(r->storage), .rate = load };
+}
+
+static void find_doubts(struct requests *r)
+{
+	const struct probe_result *result = link_probe_result(r);
+	struct follower_links *f = r->follower_links;
+
+	if (f->gave_way_ns != r->view->gave_way_ns)
+		doubt(r, backlog_rate(r) / 4 * 3, backlog_rate(r));
+	else if (!f->is_doubted && f->purpose == FOR_SURVEY && result->finished_ns && !result->reaches_quorum)
+		doubt(r, result->rate / 8, result->rate);
 	f->gave_way_ns = r->view->gave_way_ns;
-	f->proven_rate = backlog_rate(r) / 4 * 3;
-	f->load = (struct write_load){ .since_ns = r->env->now_ns, .total_bytes = storage_total_bytes(r->storage) };
 }
 
 /* --- Messages --- */
@@ -158,7 +170,7 @@ static void put_links(struct requests *r, const char *dest, struct buf *message)
 	fields = message->len;
 	if (has_result)
 		put_result(r, message);
-	slow_leader_put_survey(r, message);
+	slow_leader_put_survey(r, dest, message);
 	if (is_slow)
 		buf_puts(message, ",\"slow\":true");
 	if (message->len == fields) {
@@ -219,14 +231,13 @@ static void close_class(struct requests *r)
 static void poll(struct requests *r)
 {
 	follow_epoch(r);
-	if (r->follower_links->gave_way_ns != r->view->gave_way_ns)
-		note_giving_way(r);
+	find_doubts(r);
 	if (r->view->leads)
 		return;
-	if (r->follower_links->gave_way_ns)
+	if (r->follower_links->is_doubted)
 		measure_load(r);
 	if (backlog_is_overloaded(r) && may_succeed(r))
-		probe_if_due(r, FOR_COMPLAINT, slow_leader_faster_rate(r, backlog_rate(r)));
+		probe_if_due(r, FOR_COMPLAINT, backlog_rate(r));
 }
 
 const struct wait_class follower_links_class = { .open = open_class, .close = close_class, .poll = poll };

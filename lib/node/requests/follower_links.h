@@ -4,8 +4,8 @@
  * A follower probes for three reasons:
  * - Its leader runs a survey.  It takes no part if it is unfit to lead, or has only just given way.
  * - Its link to the leader is overloaded.  The result can be a complaint.
- * - It has a higher priority than its leader, but has once given way.  It is not ready to lead again (readiness.h) while the load
- *   exceeds what its links have been seen to carry.
+ * - It has a higher priority than its leader, but has once given way or failed in a survey.  It is not ready to lead (readiness.h)
+ *   while the load exceeds what its links have been seen to carry.
  */
 #ifndef NODE_REQUESTS_FOLLOWER_LINKS_H
 #define NODE_REQUESTS_FOLLOWER_LINKS_H

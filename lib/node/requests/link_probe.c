@@ -8,20 +8,20 @@
 
 static const uint64_t QUEUE_NS = 30'000'000, STEP_NS = 10'000'000;
 
-enum { PIECE_BYTES_MIN = 2 << 10, PIECE_BYTES_MAX = 64 << 10, PIECES_PER_QUEUE = 4 };
+enum { PIECE_BYTES_MIN = 2 << 10, PIECE_BYTES_MAX = 64 << 10, PIECES_PER_QUEUE = 4, SHORT_TRIPS_PER_TIMEOUT = 5 };
 
 /* Positions count the bytes that the link has delivered in total. */
 struct probed_link {
 	uint64_t sent;                  /* the position after the padding so far */
 	uint64_t round_trip_ns;         /* of the first piece; 0: it has not arrived */
-	uint64_t goal;                  /* the position that a fast link reaches one period after that */
+	uint64_t end_ns, goal;          /* a fast link reaches that position by that time; 0: not set yet */
 };
 
 struct link_probe {
 	uint64_t started_ns, step_ns;
 	struct members members;
 	struct probed_link link[MEMBERS_MAX];   /* by position */
-	uint64_t voters, leader, running, fast; /* one bit per position; this node counts as fast */
+	uint64_t voters, leader, silent, running, fast;  /* one bit per position; this node counts as fast */
 	struct probe_result result;
 };
 
@@ -91,33 +91,52 @@ static void fill_link(struct requests *r, const char *peer, struct probed_link *
 		send_piece(r, peer, link, piece);
 }
 
+/* True if the voters that have replied, or may still do so, could commit without the leader. */
+static bool others_may_suffice(const struct requests *r)
+{
+	const struct link_probe *p = r->link_probe;
+
+	return consensus_can_commit(r->consensus, p->voters & ~p->silent & ~p->leader, p->voters);
+}
+
+/* A long round trip to the leader shows slow links with a queue.  Padding would delay its acknowledgments and lease renewals there. */
+static bool spares_leader(const struct requests *r, const struct probed_link *link)
+{
+	return link->round_trip_ns > r->env->options->election_min_ns / SHORT_TRIPS_PER_TIMEOUT && others_may_suffice(r);
+}
+
 /* Returns false once the link has proved fast or slow. */
 static bool advance(struct requests *r, uint32_t i)
 {
 	struct link_probe *p = r->link_probe;
 	struct probed_link *link = &p->link[i];
 	const char *peer = p->members.member[i].name;
-	uint64_t elapsed_ns = r->env->now_ns - p->started_ns, period_ns = backlog_period_ns(r), position = delivered(r, peer);
+	uint64_t now_ns = r->env->now_ns, period_ns = backlog_period_ns(r), position = delivered(r, peer), bit = UINT64_C(1) << i;
+	bool awaits_replies = now_ns - p->started_ns <= r->env->options->election_max_ns;
 
-	if (!link->round_trip_ns) {
-		if (elapsed_ns > r->env->options->election_max_ns)
-			return false;
-		if (position < link->sent)
-			return true;
-		link->round_trip_ns = later(elapsed_ns, 1);
+	if (!link->round_trip_ns && position < link->sent) {
+		p->silent |= awaits_replies ? 0 : bit;
+		return awaits_replies;
+	}
+	if (!link->round_trip_ns)
+		link->round_trip_ns = later(now_ns - p->started_ns, 1);
+	if (!link->end_ns) {
+		if (p->leader & bit && spares_leader(r, link))
+			return p->running & ~bit;
+		link->end_ns = now_ns + period_ns;
 		link->goal = position + link_bytes_in(p->result.rate, period_ns);
 	}
-	if (elapsed_ns > link->round_trip_ns + period_ns)
+	if (now_ns > link->end_ns)
 		return false;
 	if (position >= link->goal) {
-		p->fast |= UINT64_C(1) << i;
+		p->fast |= bit;
 		members_add(&p->result.fast, wire_text_of(peer));
-		if (!(p->leader >> i & 1))
+		if (!(p->leader & bit))
 			p->result.round_trip_ns = later(p->result.round_trip_ns, link->round_trip_ns);
 		return false;
 	}
 	/* The padding leaves a third faster than the rate.  A burst would silence this node's replies on a slow link. */
-	fill_link(r, peer, link, period_ns - earlier(period_ns, (elapsed_ns - link->round_trip_ns) / 3 * 4));
+	fill_link(r, peer, link, period_ns - earlier(period_ns, (period_ns - (link->end_ns - now_ns)) / 3 * 4));
 	return true;
 }
 
@@ -147,7 +166,7 @@ static void turn(struct requests *r)
 	for (uint32_t i = 0; i < p->members.count; i++)
 		if (p->running >> i & 1 && !advance(r, i))
 			p->running &= ~(UINT64_C(1) << i);
-	p->result.reaches_quorum = consensus_is_quorum(r->consensus, p->fast, p->voters);
+	p->result.reaches_quorum = consensus_can_commit(r->consensus, p->fast, p->voters);
 	if (p->result.reaches_quorum)
 		p->running &= ~p->leader;
 	if (!p->running)

@@ -7,7 +7,8 @@
  *     {"type":"tick","padding":"..."}
  *
  * Invariants:
- * - The padding in flight is what that rate delivers in a round trip and 30 ms, so it barely delays the replies to the leader.
+ * - The padding in flight is what that rate delivers in a round trip and 30 ms.
+ * - A congested leader gets padding only if no quorum is possible without it.
  * - A probe ends within a period and an election timeout.  It does not wait for the link to the leader if a quorum is fast.
  */
 #ifndef NODE_REQUESTS_LINK_PROBE_H

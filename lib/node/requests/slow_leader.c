@@ -4,15 +4,22 @@
 #include "lib/base/err.h"
 #include "lib/node/requests/backlog.h"
 #include "lib/node/requests/preference.h"
+#include "lib/node/requests/progress.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 enum {
 	HEARTBEAT_BYTES = 300,          /* they bypass the measurement of the links */
-	PAUSE_PERIODS_MAX = 8,
+	PAUSE_PERIODS_MAX = 4,
 	ROUND_TRIP_STEP_MS = 8,
 	INPUT_SAMPLES = 8,
+};
+
+struct complaint {
+	char follower[WIRE_NAME_BYTES_MAX + 1];
+	bool is_about_replies;          /* else about its forwarded requests */
+	uint64_t rate, received_ns;
 };
 
 /* Sets of members have one bit per position in `members`. */
@@ -21,7 +28,7 @@ struct survey {
 	bool is_for_own_links;          /* else a complaint has started it */
 	uint64_t end_ns;                /* 0: none is running */
 	struct members members;
-	uint64_t voters, self, awaited;
+	uint64_t voters, self, asked, awaited;
 	uint64_t fast[MEMBERS_MAX];     /* by position: the follower itself and the voters behind its fast links, or 0 */
 	uint64_t round_trip_ms[MEMBERS_MAX];
 };
@@ -30,17 +37,15 @@ struct slow_leader {
 	uint64_t epoch;
 	struct survey survey;
 	uint64_t next_survey_ns, pause_ns;
-	struct {
-		char sender[WIRE_NAME_BYTES_MAX + 1];
-		uint64_t rate, received_ns;
-	} complaint;
+	struct complaint complaint;     /* the latest */
 	char failed[WIRE_NAME_BYTES_MAX + 1];   /* the target of the last transfer, which has failed if this node still leads */
 	double input_share;             /* a moving average of the heartbeats at which this node had unread input */
 };
 
-uint64_t slow_leader_faster_rate(const struct requests *r, uint64_t rate)
+uint64_t slow_leader_faster_rate(const struct requests *r, uint64_t rate, bool is_first)
 {
-	return (rate + HEARTBEAT_BYTES * UINT64_C(1'000'000'000) / r->env->options->heartbeat_ns) / 2 * 3;
+	rate += HEARTBEAT_BYTES * UINT64_C(1'000'000'000) / r->env->options->heartbeat_ns;
+	return rate + rate / (is_first ? 2 : 6);
 }
 
 uint64_t slow_leader_next_pause_ns(const struct requests *r, uint64_t pause_ns)
@@ -55,14 +60,28 @@ bool slow_leader_surveys(const struct requests *r)
 	return r->slow_leader->survey.end_ns && r->view->leads && r->slow_leader->epoch == r->view->epoch;
 }
 
-void slow_leader_put_survey(const struct requests *r, struct buf *b)
+void slow_leader_put_survey(const struct requests *r, const char *dest, struct buf *b)
 {
 	const struct survey *v = &r->slow_leader->survey;
+	const struct member *m = slow_leader_surveys(r) ? members_find(&v->members, dest) : nullptr;
 
-	if (!slow_leader_surveys(r))
+	if (!m || !(v->asked >> (m - v->members.member) & 1))
 		return;
 	wire_put_unless_zero(b, "survey", v->number);
 	wire_put_unless_zero(b, "rate", v->rate);
+}
+
+static void note_complaint(struct requests *r, struct wire_text follower, uint64_t rate, bool is_about_replies)
+{
+	struct complaint *c = &r->slow_leader->complaint;
+
+	*c = (struct complaint){ .is_about_replies = is_about_replies, .rate = rate, .received_ns = r->env->now_ns };
+	snprintf(c->follower, sizeof(c->follower), "%.*s", (int)follower.len, follower.p);
+}
+
+void slow_leader_note_slow_replies(struct requests *r, const char *follower, uint64_t capacity)
+{
+	note_complaint(r, wire_text_of(follower), slow_leader_faster_rate(r, capacity, true), true);
 }
 
 void slow_leader_receive_result(struct requests *r, struct wire_text sender, const struct reported_result *result)
@@ -71,9 +90,7 @@ void slow_leader_receive_result(struct requests *r, struct wire_text sender, con
 	struct survey *v = &s->survey;
 
 	if (!result->survey) {
-		snprintf(s->complaint.sender, sizeof(s->complaint.sender), "%.*s", (int)sender.len, sender.p);
-		s->complaint.rate = result->rate;
-		s->complaint.received_ns = r->env->now_ns;
+		note_complaint(r, sender, result->rate, false);
 		return;
 	}
 	for (uint32_t i = 0; i < v->members.count && v->end_ns && result->survey == v->number && result->rate == v->rate; i++) {
@@ -109,8 +126,18 @@ static uint64_t wanted_rate(const struct requests *r)
 	if (r->slow_leader->input_share > 0.5)
 		return 0;
 	if (backlog_is_overloaded(r))
-		return slow_leader_faster_rate(r, backlog_rate(r));
+		return slow_leader_faster_rate(r, backlog_rate(r), !r->slow_leader->pause_ns);
 	return has_complaint(r) ? later(r->slow_leader->complaint.rate, backlog_rate(r)) : 0;
+}
+
+/* The padding of a slow follower delays its acknowledgments to a fast one.  So repeated surveys ask the followers in turns. */
+static uint64_t half_of(uint64_t set, uint64_t turn)
+{
+	uint64_t half = 0;
+
+	for (uint64_t rest = set; rest; rest &= rest - 1)
+		half |= turn++ % 2 ? rest & -rest : 0;
+	return half ? half : set;
 }
 
 static void start_survey(struct requests *r, uint64_t rate)
@@ -127,28 +154,52 @@ static void start_survey(struct requests *r, uint64_t rate)
 	for (uint32_t i = 0; i < v->members.count; i++) {
 		v->voters |= (uint64_t)v->members.member[i].voter << i;
 		v->self |= (uint64_t)env_is_self(r->env, v->members.member[i].name) << i;
-		v->awaited |= (uint64_t)consensus_voter_replies(r->consensus, &standing, i) << i;
+		v->asked |= (uint64_t)consensus_voter_replies(r->consensus, &standing, i) << i;
 	}
+	if (v->is_for_own_links && r->slow_leader->pause_ns)
+		v->asked = half_of(v->asked, v->number);
+	v->awaited = v->asked;
 }
 
 /* --- The successor --- */
 
-/* After a complaint, the successor must also be of help to the follower that has complained. */
+static bool reaches(const struct survey *v, uint32_t from, uint32_t to)
+{
+	return v->fast[from] >> to & 1;
+}
+
+/* If no other follower has a fast link to this one, its own downlink is slow, and it would be a worse leader. */
+static bool has_fast_downlink(const struct survey *v, uint32_t position)
+{
+	for (uint32_t i = 0; i < v->members.count; i++)
+		if (i != position && reaches(v, i, position))
+			return true;
+	return false;
+}
+
+/* After a complaint, the successor must also be of help to that follower. */
 static bool serves_better(const struct requests *r, uint32_t position)
 {
 	const struct slow_leader *s = r->slow_leader;
 	const struct survey *v = &s->survey;
-	const struct member *complainer = members_find(&v->members, s->complaint.sender);
+	const struct member *follower = members_find(&v->members, s->complaint.follower);
+	uint32_t complainant;
 
-	if (!consensus_is_quorum(r->consensus, v->fast[position] & v->voters, v->voters))
+	if (!consensus_can_commit(r->consensus, v->fast[position] & v->voters, v->voters))
 		return false;
-	return v->is_for_own_links || (complainer && v->fast[complainer - v->members.member] >> position & 1);
+	if (v->is_for_own_links || !follower)
+		return v->is_for_own_links;
+	complainant = (uint32_t)(follower - v->members.member);
+	if (s->complaint.is_about_replies)
+		return reaches(v, position, complainant) && has_fast_downlink(v, complainant);
+	return reaches(v, complainant, position);
 }
 
 struct merit {
-	uint64_t criterion[6];          /* the most important first; more is better */
+	uint64_t criterion[7];          /* the most important first; more is better */
 };
 
+/* A successor that forwards much of the load saves that hop. */
 static struct merit merit_of(const struct requests *r, const struct standing *standing, uint32_t position)
 {
 	const struct slow_leader *s = r->slow_leader;
@@ -160,6 +211,7 @@ static struct merit merit_of(const struct requests *r, const struct standing *st
 		(uint64_t)__builtin_popcountll(s->survey.fast[position] & ~s->survey.self),
 		!consensus_is_slow(r->consensus, name),
 		preference_priority_of(r, name),
+		progress_is_recent(r, outbox_arrived_ns(r->outbox, name, LANE_FORWARDS)),
 		UINT64_MAX - s->survey.round_trip_ms[position] / ROUND_TRIP_STEP_MS,
 		now ? standing->match[now - standing->members.member] : 0,
 	} };
@@ -213,7 +265,7 @@ static void finish_survey(struct requests *r)
 	s->survey.end_ns = 0;
 	s->pause_ns = slow_leader_next_pause_ns(r, s->pause_ns);
 	s->next_survey_ns = r->env->now_ns + s->pause_ns;
-	if (persists && backlog_rate(r) <= s->survey.rate / 4 * (s->survey.is_for_own_links ? 3 : 5) && !view_hands_over(r->view))
+	if (persists && backlog_rate(r) <= s->survey.rate / 8 * (s->survey.is_for_own_links ? 7 : 10) && !view_hands_over(r->view))
 		give_way(r);
 }
 
@@ -254,10 +306,12 @@ static void poll(struct requests *r)
 	} else if (s->survey.end_ns) {
 		if (!s->survey.awaited || now_ns >= s->survey.end_ns)
 			finish_survey(r);
-	} else if (now_ns >= s->next_survey_ns && !view_hands_over(r->view) && (rate = wanted_rate(r))) {
+	} else if (now_ns >= s->next_survey_ns && !view_hands_over(r->view)) {
 		if (now_ns - s->next_survey_ns > s->pause_ns)
 			s->pause_ns = 0;
-		start_survey(r, rate);
+		rate = wanted_rate(r);
+		if (rate)
+			start_survey(r, rate);
 	}
 }
 

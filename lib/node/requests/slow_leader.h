@@ -2,7 +2,7 @@
  * slow_leader: a leader whose links cannot carry the load gives way to a voter with faster ones.
  *
  * Terms:
- *     survey          the leader asks its followers to probe their links (link_probe.h), at one and a half times its own rate
+ *     survey          the leader asks its followers to probe their links (link_probe.h), at a higher rate than its own
  *     complaint       a follower's link to the leader is overloaded (backlog.h), and its links to a quorum have proved faster
  *     slow            a node that has recently given way (consensus/successor.h)
  *
@@ -25,13 +25,18 @@
 
 #include "lib/node/requests/wait_class.h"
 
-/* The rate that another node's links must carry, in order to be clearly faster than links of this rate. */
-uint64_t slow_leader_faster_rate(const struct requests *, uint64_t rate);
+/*
+ * The rate that another node's links must carry, in order to be clearly faster than links of this rate.  The first probe of an overload
+ * asks for half as much again, because the rate is still uncertain.  Later ones ask for a sixth more.
+ */
+uint64_t slow_leader_faster_rate(const struct requests *, uint64_t rate, bool is_first);
 /* The pause after a fruitless survey or probe.  Pass the previous pause, or 0 for the first. */
 uint64_t slow_leader_next_pause_ns(const struct requests *, uint64_t pause_ns);
+/* The link to this follower cannot carry the replies to its clients.  That counts as its complaint. */
+void slow_leader_note_slow_replies(struct requests *, const char *follower, uint64_t capacity);
 bool slow_leader_surveys(const struct requests *);
 /* Appends the fields of the running survey, each after a comma. */
-void slow_leader_put_survey(const struct requests *, struct buf *);
+void slow_leader_put_survey(const struct requests *, const char *dest, struct buf *);
 
 struct reported_result {
 	uint64_t survey;                /* 0: it is a complaint */

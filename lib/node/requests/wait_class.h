@@ -36,6 +36,7 @@
 	X(delay_watch) \
 	X(backlog) \
 	X(link_probe) \
+	X(slow_replies) \
 	X(slow_leader) \
 	X(follower_links) \
 	X(handover) \
