@@ -155,7 +155,7 @@ static void receive_nack(struct paxos *px, const struct paxos_message *m)
 	if (m->pre)
 		paxos_pre_prepare_receive_nack(&px->pre_prepare, m);
 	else
-		paxos_receive_nack(&px->server, m);
+		paxos_receive_nack(&px->server, m, px->transfer.state.is_notified);
 }
 
 static void receive_hello_reply(struct paxos *px, const struct paxos_message *m)

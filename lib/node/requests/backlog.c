@@ -330,9 +330,9 @@ uint64_t backlog_rate(const struct requests *r)
 	return later(b->rate, later(b->peak[0], b->peak[1]));
 }
 
-bool backlog_is_congested(const struct requests *r)
+uint64_t backlog_mean_rate(const struct requests *r)
 {
-	return r->backlog->episode.first_ns && r->env->now_ns - r->backlog->episode.last_ns <= r->env->options->election_max_ns;
+	return r->backlog->episode.mean_rate;
 }
 
 /* True unless the episode's largest write, and a load that the links could carry without it, explain the backlog. */
@@ -348,7 +348,7 @@ static bool has_lasting_cause(const struct backlog *b)
 bool backlog_is_overloaded(const struct requests *r)
 {
 	const struct backlog *b = r->backlog;
-	uint64_t delay_ns = earlier(r->env->options->election_max_ns, r->env->options->request_timeout_ns / 4);
+	uint64_t delay_ns = earlier(2 * r->env->options->election_max_ns, r->env->options->request_timeout_ns / 4);
 
 	return backlog_is_measured(r) && b->bytes >= link_bytes_in(b->rate, delay_ns) && has_lasting_cause(b);
 }

@@ -10,6 +10,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+static const uint64_t PROMISE_NS = 300 * UINT64_C(1'000'000'000);
+
 enum { ABSTAIN_PERIODS = 9, LOAD_PERIODS = 2 };
 
 enum purpose : uint8_t { FOR_NOTHING, FOR_SURVEY, FOR_COMPLAINT, FOR_RETURN };
@@ -18,6 +20,11 @@ enum purpose : uint8_t { FOR_NOTHING, FOR_SURVEY, FOR_COMPLAINT, FOR_RETURN };
 struct write_load {
 	uint64_t since_ns, total_bytes; /* at the start of the running measurement */
 	uint64_t rate;                  /* of the earlier ones; it falls slowly, because a load may come in bursts */
+};
+
+/* A survey that this node has passed just before an epoch. */
+struct promise {
+	uint64_t epoch, rate, until_ns;
 };
 
 struct follower_links {
@@ -31,17 +38,29 @@ struct follower_links {
 	bool is_doubted;                /* this node has given way, or has failed in a survey */
 	uint64_t proven_rate;           /* the load that its links have been seen to carry since */
 	struct write_load load;
+	struct promise promise;
 };
 
 static void follow_epoch(struct requests *r)
 {
+	const struct probe_result *result = link_probe_result(r);
 	struct follower_links *f = r->follower_links;
 
 	if (f->epoch == r->view->epoch)
 		return;
 	f->epoch = r->view->epoch;
+	if (f->purpose == FOR_SURVEY && result->finished_ns && result->reaches_quorum &&
+	    r->env->now_ns - result->finished_ns < 2 * r->env->options->request_timeout_ns)
+		f->promise = (struct promise){ .epoch = f->epoch, .rate = result->rate, .until_ns = r->env->now_ns + PROMISE_NS };
 	f->purpose = FOR_NOTHING;
 	f->survey = f->next_probe_ns = f->pause_ns = 0;
+}
+
+uint64_t follower_links_promised_rate(const struct requests *r)
+{
+	const struct promise *p = &r->follower_links->promise;
+
+	return p->epoch == r->view->epoch && r->env->now_ns < p->until_ns ? p->rate : 0;
 }
 
 /* --- Probes --- */

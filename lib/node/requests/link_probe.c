@@ -8,7 +8,12 @@
 
 static const uint64_t QUEUE_NS = 30'000'000, STEP_NS = 10'000'000;
 
-enum { PIECE_BYTES_MIN = 2 << 10, PIECE_BYTES_MAX = 64 << 10, PIECES_PER_QUEUE = 4, SHORT_TRIPS_PER_TIMEOUT = 5 };
+enum {
+	FIRST_PIECE_BYTES = 2 << 10,
+	PIECE_BYTES_MIN = 9 << 10,      /* it travels in fragments, and so is repeated after a loss, as entries are */
+	PIECE_BYTES_MAX = 64 << 10, PIECES_PER_QUEUE = 4,
+	SHORT_TRIPS_PER_TIMEOUT = 5,
+};
 
 /* Positions count the bytes that the link has delivered in total. */
 struct probed_link {
@@ -40,7 +45,6 @@ static void send_piece(struct requests *r, const char *peer, struct probed_link 
 	b->len += len;
 	buf_putc(b, '"');
 	outbox_ship(r->outbox, &(struct shipment){ .lane = LANE_TRANSFERS, .tracked = true, .expires = true });
-	outbox_measure_link(r->outbox, peer);
 	link->sent += len;
 }
 
@@ -59,7 +63,8 @@ void link_probe_start(struct requests *r, uint64_t rate)
 		if (!m->voter || env_is_self(r->env, m->name))
 			continue;
 		p->link[i].sent = delivered(r, m->name);
-		send_piece(r, m->name, &p->link[i], PIECE_BYTES_MIN);
+		send_piece(r, m->name, &p->link[i], FIRST_PIECE_BYTES);
+		outbox_measure_link(r->outbox, m->name);
 	}
 	p->running = p->voters & ~p->fast;
 }
@@ -86,7 +91,6 @@ static void fill_link(struct requests *r, const char *peer, struct probed_link *
 		return;
 	link->sent = later(link->sent, position);
 	end = earlier(end, link->sent + NODE_STAGE_BYTES);
-	outbox_measure_link(r->outbox, peer);
 	while (link->sent < end && outbox_wants_more(r->outbox, peer, LANE_TRANSFERS))
 		send_piece(r, peer, link, piece);
 }

@@ -3,6 +3,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/requests/backlog.h"
+#include "lib/node/requests/follower_links.h"
 #include "lib/node/requests/preference.h"
 #include "lib/node/requests/progress.h"
 
@@ -13,6 +14,7 @@ enum {
 	HEARTBEAT_BYTES = 300,          /* they bypass the measurement of the links */
 	PAUSE_PERIODS_MAX = 4,
 	ROUND_TRIP_STEP_MS = 8,
+	DISTRUST_FACTOR = 4,
 	INPUT_SAMPLES = 8,
 };
 
@@ -123,11 +125,16 @@ static bool has_complaint(const struct requests *r)
 /* Returns the rate that a successor must reach, or 0 if there is no reason for one. */
 static uint64_t wanted_rate(const struct requests *r)
 {
+	uint64_t promised = follower_links_promised_rate(r), rate = 0;
+
 	if (r->slow_leader->input_share > 0.5)
 		return 0;
 	if (backlog_is_overloaded(r))
-		return slow_leader_faster_rate(r, backlog_rate(r), !r->slow_leader->pause_ns);
-	return has_complaint(r) ? later(r->slow_leader->complaint.rate, backlog_rate(r)) : 0;
+		rate = slow_leader_faster_rate(r, backlog_rate(r), !r->slow_leader->pause_ns);
+	else if (has_complaint(r))
+		rate = later(r->slow_leader->complaint.rate, backlog_rate(r));
+	/* A leader that is slower than its own probe has shown cannot trust the others' probes, unless they are much faster. */
+	return rate && rate <= promised / 2 * 3 ? later(rate, DISTRUST_FACTOR * promised) : rate;
 }
 
 /* The padding of a slow follower delays its acknowledgments to a fast one.  So repeated surveys ask the followers in turns. */
@@ -257,15 +264,23 @@ static void give_way(struct requests *r)
 }
 
 /* The leader's links may have become faster during the survey, or the load may have ended. */
+static bool cause_persists(const struct requests *r)
+{
+	const struct survey *v = &r->slow_leader->survey;
+
+	if (!v->is_for_own_links)
+		return has_complaint(r);
+	return backlog_mean_rate(r) && backlog_mean_rate(r) <= v->rate / 8 * 7;
+}
+
 static void finish_survey(struct requests *r)
 {
 	struct slow_leader *s = r->slow_leader;
-	bool persists = s->survey.is_for_own_links ? backlog_is_congested(r) : has_complaint(r);
 
 	s->survey.end_ns = 0;
 	s->pause_ns = slow_leader_next_pause_ns(r, s->pause_ns);
 	s->next_survey_ns = r->env->now_ns + s->pause_ns;
-	if (persists && backlog_rate(r) <= s->survey.rate / 8 * (s->survey.is_for_own_links ? 7 : 10) && !view_hands_over(r->view))
+	if (cause_persists(r) && !view_hands_over(r->view))
 		give_way(r);
 }
 

@@ -104,7 +104,7 @@ void paxos_follow_leader(struct paxos_server *s, const struct paxos_message *m)
  * Section 2.2: a proposer that learns of a higher ballot gives up its own, which the acceptors that have promised the higher one
  * would refuse.
  */
-void paxos_receive_nack(struct paxos_server *s, const struct paxos_message *m)
+void paxos_receive_nack(struct paxos_server *s, const struct paxos_message *m, bool has_successor)
 {
 	bool is_proposing = s->state == PAXOS_CANDIDATE || paxos_is_leader(s);
 	bool refuses_phase2 = m->slot != 0;
@@ -113,7 +113,7 @@ void paxos_receive_nack(struct paxos_server *s, const struct paxos_message *m)
 		return;
 	paxos_become_follower(s);
 	/* If the rival fails, the deposed leader is the server that can lead again soonest. */
-	if (refuses_phase2)
+	if (refuses_phase2 && !has_successor)
 		paxos_expedite_election(s);
 }
 

@@ -34,7 +34,8 @@ static inline bool paxos_awaits_promise(const struct paxos_server *s, const stru
 
 void paxos_yield_to_candidate(struct paxos_server *, const struct paxos_message *prepare);
 void paxos_follow_leader(struct paxos_server *, const struct paxos_message *);
-void paxos_receive_nack(struct paxos_server *, const struct paxos_message *);
+/* `has_successor`: this leader has asked another server to take over. */
+void paxos_receive_nack(struct paxos_server *, const struct paxos_message *, bool has_successor);
 
 /* --- The timer --- */
 
