@@ -73,7 +73,7 @@ count_replies() {
 }
 
 @test "the successor is the voter with fast links, not the most up-to-date one" {
-	overload 5000 13000 n1 | simulate 13000 --delay 1ms --link 'n1>n2:rate=1100kbit' --link 'n1>n3:rate=1mbit' --link 'n2>n*:rate=1mbit'
+	overload 5000 15000 n1 | simulate 15000 --delay 1ms --link 'n1>n2:rate=1100kbit' --link 'n1>n3:rate=1mbit' --link 'n2>n*:rate=1mbit'
 	assert_equal "$(last_status n2 .leader) $(elections)" '"n3" 1'
 }
 
@@ -139,6 +139,13 @@ count_replies() {
 	assert_no_election n1 n2 n3
 }
 
+@test "equal links that lose packets, or have a short queue, cause no handover" {
+	writes 5000 100 100 n2 100000 | simulate 15000 --delay 30ms --loss 10%
+	refute grep "cannot carry" log
+	overload 5000 20000 n1 | simulate 20000 --delay 1ms --rate 1mbit,8K
+	refute grep "cannot carry" log
+}
+
 @test "a transfer to a follower that lags far behind throttles large writes, and small ones continue" {
 	{
 		writes 5000 100 200 n1 25000
@@ -160,7 +167,7 @@ count_replies() {
 }
 
 @test "a leader gives way to a voter that is only a little faster" {
-	writes 5000 100 110 n1 14000 | simulate 16000 --delay 1ms --rate 1400kbit --link 'n1>n*:rate=1mbit'
+	writes 5000 100 150 n1 14000 | simulate 20000 --delay 1ms --rate 1400kbit --link 'n1>n*:rate=1mbit'
 	assert_equal "$(elections)" 1
 }
 

@@ -150,6 +150,7 @@ uint64_t flow_sender_progress_ns(const struct flow_sender *, unsigned lane);
 struct flow_load {
 	uint64_t delivered, rate;       /* of all lanes: the acknowledged bytes, in total and per second recently */
 	uint64_t capacity;              /* the rate in the time that messages have waited; 0 if that was less than half */
+	bool is_lossy;                  /* it has recently lost or reordered fragments */
 	size_t unsent, largest;         /* of one lane: the bytes that wait for the window, and the most of them in one message */
 	size_t first;                   /* the whole length of its first waiting message */
 };

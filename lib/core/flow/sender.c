@@ -398,6 +398,7 @@ struct flow_load flow_sender_load(const struct flow_sender *s, unsigned lane, ui
 	uint64_t waited_ns = flow_meter_rate(&s->waited, now_ns) + (s->waiting_ns ? now_ns - s->waiting_ns : 0);
 	struct flow_load load = {
 		.delivered = s->delivered.total, .rate = flow_meter_rate(&s->delivered, now_ns), .unsent = s->lane[lane].unsent,
+		.is_lossy = is_disordered(s, now_ns),
 	};
 
 	if (waited_ns >= SECOND_NS / 2)

@@ -14,6 +14,7 @@ enum {
 	ENVELOPE_BYTES = 32,            /* about what a message adds to each of its entries */
 	PART_BYTES = 4096,
 	PEAK_PERIODS = 4,
+	DELAYED_POLLS_MIN = 8, DELAYED_POLLS_MAX = 16,
 	SHORT_BYTES = 1024,
 };
 
@@ -26,6 +27,8 @@ struct episode {
 	uint64_t first_ns, last_ns;     /* of its congested samples; 0: there is no episode */
 	uint64_t mean_rate;             /* over about a request timeout, so that a brief stall causes no refusal */
 	uint64_t admitted, refused;     /* bytes; the first includes the backlog at its start */
+	bool is_lossy;                  /* one of its links has lost fragments */
+	unsigned delayed_polls;         /* rises with each poll that finds a long delay, and falls with any other */
 	uint64_t largest;               /* of its writes */
 	uint64_t remains, remains_ns;   /* the backlog at some time after that write has left it; 0: it has not */
 };
@@ -128,6 +131,7 @@ static bool sample_followers(struct requests *r)
 			struct flow_load load = outbox_link_load(r->outbox, m->name, LANE_ENTRIES);
 
 			spare |= (uint64_t)!load.capacity << i;
+			b->episode.is_lossy |= load.is_lossy;
 			capacity[i] = load.unsent ? later(later(load.rate, load.capacity), 1) : UINT64_MAX;
 		}
 	}
@@ -151,6 +155,7 @@ static bool sample_leader(struct requests *r)
 
 	b->rate = later(load.rate, load.capacity);
 	b->is_saturated = load.capacity;
+	b->episode.is_lossy |= load.is_lossy;
 	b->bytes = load.unsent;
 	b->largest = load.largest;
 	return load.unsent;
@@ -301,7 +306,7 @@ enum backlog_verdict backlog_admit(struct requests *r, const struct origin *from
 	return verdict;
 }
 
-/* After the wait, the write needs time to reach the successor. */
+/* After the wait, the write needs time to reach the successor.  Long ones would also give that node a backlog from the start. */
 bool backlog_refuse_for_drain(struct requests *r, const struct origin *from, size_t len)
 {
 	const struct backlog *b = r->backlog;
@@ -310,7 +315,7 @@ bool backlog_refuse_for_drain(struct requests *r, const struct origin *from, siz
 		outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "the leader limits writes until the target of a transfer has caught up");
 		return true;
 	}
-	if (!backlog_is_measured(r) || b->bytes <= link_bytes_in(b->rate, r->env->options->request_timeout_ns / 2))
+	if (!backlog_is_measured(r) || b->bytes <= link_bytes_in(b->rate, r->env->options->request_timeout_ns / (len <= SHORT_BYTES ? 2 : 5)))
 		return false;
 	refuse(r, from);
 	return true;
@@ -330,6 +335,11 @@ uint64_t backlog_rate(const struct requests *r)
 	return later(b->rate, later(b->peak[0], b->peak[1]));
 }
 
+bool backlog_is_lossy(const struct requests *r)
+{
+	return r->backlog->episode.is_lossy;
+}
+
 uint64_t backlog_mean_rate(const struct requests *r)
 {
 	return r->backlog->episode.mean_rate;
@@ -347,10 +357,10 @@ static bool has_lasting_cause(const struct backlog *b)
 
 bool backlog_is_overloaded(const struct requests *r)
 {
-	const struct backlog *b = r->backlog;
-	uint64_t delay_ns = earlier(2 * r->env->options->election_max_ns, r->env->options->request_timeout_ns / 4);
+	const struct episode *e = &r->backlog->episode;
 
-	return backlog_is_measured(r) && b->bytes >= link_bytes_in(b->rate, delay_ns) && has_lasting_cause(b);
+	return e->last_ns - e->first_ns >= backlog_period_ns(r) && e->delayed_polls >= DELAYED_POLLS_MIN &&
+	       has_lasting_cause(r->backlog);
 }
 
 static bool takes_longer(const struct requests *r, uint64_t bytes, uint64_t rate, uint64_t ns)
@@ -396,4 +406,17 @@ static void turn(struct requests *r)
 	}
 }
 
-const struct wait_class backlog_class = { .open = open_class, .close = close_class, .turn = turn, .poll = sample };
+static void poll(struct requests *r)
+{
+	uint64_t delay_ns = earlier(2 * r->env->options->election_max_ns, r->env->options->request_timeout_ns / 4);
+	struct backlog *b = r->backlog;
+	unsigned *polls = &b->episode.delayed_polls;
+
+	sample(r);
+	if (b->is_saturated && b->bytes >= link_bytes_in(b->rate, delay_ns))
+		*polls += *polls < DELAYED_POLLS_MAX;
+	else
+		*polls -= *polls > 0;
+}
+
+const struct wait_class backlog_class = { .open = open_class, .close = close_class, .turn = turn, .poll = poll };

@@ -35,11 +35,13 @@ void backlog_add_entries(struct requests *, uint64_t first_index, const struct w
 
 /* The bytes per second that the links deliver.  A brief stall of congested links does not lower it. */
 uint64_t backlog_rate(const struct requests *);
+/* True if they have lost or reordered data in the episode. */
+bool backlog_is_lossy(const struct requests *);
 /* Their mean rate in the episode, or 0 if there is none. */
 uint64_t backlog_mean_rate(const struct requests *);
 /* True if the episode has lasted a period, and the links were congested for most of the last second. */
 bool backlog_is_measured(const struct requests *);
-/* True if the backlog also delays a write by two election timeouts, or a quarter of a request timeout. */
+/* True if, for most of the last second or two, the backlog has delayed a write by two election timeouts, or a quarter of a request timeout. */
 bool backlog_is_overloaded(const struct requests *);
 /* True if the backlog needs more than a request timeout. */
 bool backlog_outlasts_timeout(const struct requests *);

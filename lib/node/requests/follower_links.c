@@ -169,7 +169,7 @@ static void put_result(struct requests *r, struct buf *b)
 	const struct follower_links *f = r->follower_links;
 
 	if (!result->finished_ns || r->env->now_ns - result->finished_ns >= backlog_period_ns(r) ||
-	    !(f->purpose == FOR_SURVEY || (f->purpose == FOR_COMPLAINT && result->reaches_quorum)))
+	    !(f->purpose == FOR_SURVEY || (f->purpose == FOR_COMPLAINT && result->reaches_quorum && backlog_is_overloaded(r))))
 		return;
 	wire_put_unless_zero(b, "survey", f->purpose == FOR_SURVEY ? f->survey : 0);
 	wire_put_unless_zero(b, "rate", result->rate);

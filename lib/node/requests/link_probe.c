@@ -82,9 +82,9 @@ const struct probe_result *link_probe_result(const struct requests *r)
 /* A link that is busy with forwarded requests shows its rate without padding. */
 static void fill_link(struct requests *r, const char *peer, struct probed_link *link, uint64_t remaining_ns)
 {
-	uint64_t rate = r->link_probe->result.rate;
+	uint64_t rate = r->link_probe->result.rate, queue_ns = strcmp(peer, r->view->leader) ? r->env->options->election_min_ns : QUEUE_NS;
 	size_t piece = earlier(later(link_bytes_in(rate, QUEUE_NS) / PIECES_PER_QUEUE, PIECE_BYTES_MIN), PIECE_BYTES_MAX);
-	uint64_t window = later(link_bytes_in(rate, link->round_trip_ns + QUEUE_NS), 2 * piece);
+	uint64_t window = later(link_bytes_in(rate, link->round_trip_ns + queue_ns), 2 * piece);
 	uint64_t position = delivered(r, peer), end = earlier(position + window, link->goal - link_bytes_in(rate, remaining_ns));
 
 	if (outbox_link_load(r->outbox, peer, LANE_FORWARDS).unsent)

@@ -7,7 +7,7 @@
  *     {"type":"tick","padding":"..."}
  *
  * Invariants:
- * - The padding in flight is what that rate delivers in a round trip and 30 ms.
+ * - The padding in flight is what that rate delivers in a round trip and the shortest election timeout, or 30 ms to the leader.
  * - A congested leader gets padding only if no quorum is possible without it.
  * - A probe ends within a period and an election timeout.  It does not wait for the link to the leader if a quorum is fast.
  */

@@ -14,6 +14,7 @@ enum {
 	HEARTBEAT_BYTES = 300,          /* they bypass the measurement of the links */
 	PAUSE_PERIODS_MAX = 4,
 	ROUND_TRIP_STEP_MS = 8,
+	PROMPT_SURVEYS = 3,             /* one of all followers, and one of each half, without a pause */
 	DISTRUST_FACTOR = 4,
 	INPUT_SAMPLES = 8,
 };
@@ -38,6 +39,7 @@ struct survey {
 struct slow_leader {
 	uint64_t epoch;
 	struct survey survey;
+	unsigned fruitless;             /* the surveys of the present overload */
 	uint64_t next_survey_ns, pause_ns;
 	struct complaint complaint;     /* the latest */
 	char failed[WIRE_NAME_BYTES_MAX + 1];   /* the target of the last transfer, which has failed if this node still leads */
@@ -47,6 +49,8 @@ struct slow_leader {
 uint64_t slow_leader_faster_rate(const struct requests *r, uint64_t rate, bool is_first)
 {
 	rate += HEARTBEAT_BYTES * UINT64_C(1'000'000'000) / r->env->options->heartbeat_ns;
+	if (backlog_is_lossy(r))
+		return 2 * rate;
 	return rate + rate / (is_first ? 2 : 6);
 }
 
@@ -130,7 +134,7 @@ static uint64_t wanted_rate(const struct requests *r)
 	if (r->slow_leader->input_share > 0.5)
 		return 0;
 	if (backlog_is_overloaded(r))
-		rate = slow_leader_faster_rate(r, backlog_rate(r), !r->slow_leader->pause_ns);
+		rate = slow_leader_faster_rate(r, backlog_rate(r), r->slow_leader->fruitless < PROMPT_SURVEYS);
 	else if (has_complaint(r))
 		rate = later(r->slow_leader->complaint.rate, backlog_rate(r));
 	/* A leader that is slower than its own probe has shown cannot trust the others' probes, unless they are much faster. */
@@ -163,7 +167,7 @@ static void start_survey(struct requests *r, uint64_t rate)
 		v->self |= (uint64_t)env_is_self(r->env, v->members.member[i].name) << i;
 		v->asked |= (uint64_t)consensus_voter_replies(r->consensus, &standing, i) << i;
 	}
-	if (v->is_for_own_links && r->slow_leader->pause_ns)
+	if (v->is_for_own_links && r->slow_leader->fruitless)
 		v->asked = half_of(v->asked, v->number);
 	v->awaited = v->asked;
 }
@@ -199,7 +203,7 @@ static bool serves_better(const struct requests *r, uint32_t position)
 	complainant = (uint32_t)(follower - v->members.member);
 	if (s->complaint.is_about_replies)
 		return reaches(v, position, complainant) && has_fast_downlink(v, complainant);
-	return reaches(v, complainant, position);
+	return reaches(v, complainant, position) && !(v->fast[complainant] & v->self);
 }
 
 struct merit {
@@ -270,7 +274,7 @@ static bool cause_persists(const struct requests *r)
 
 	if (!v->is_for_own_links)
 		return has_complaint(r);
-	return backlog_mean_rate(r) && backlog_mean_rate(r) <= v->rate / 8 * 7;
+	return backlog_is_overloaded(r) && backlog_mean_rate(r) <= v->rate / 8 * 7;
 }
 
 static void finish_survey(struct requests *r)
@@ -278,7 +282,8 @@ static void finish_survey(struct requests *r)
 	struct slow_leader *s = r->slow_leader;
 
 	s->survey.end_ns = 0;
-	s->pause_ns = slow_leader_next_pause_ns(r, s->pause_ns);
+	if (++s->fruitless > PROMPT_SURVEYS || !s->survey.is_for_own_links)
+		s->pause_ns = slow_leader_next_pause_ns(r, s->pause_ns);
 	s->next_survey_ns = r->env->now_ns + s->pause_ns;
 	if (cause_persists(r) && !view_hands_over(r->view))
 		give_way(r);
@@ -322,8 +327,8 @@ static void poll(struct requests *r)
 		if (!s->survey.awaited || now_ns >= s->survey.end_ns)
 			finish_survey(r);
 	} else if (now_ns >= s->next_survey_ns && !view_hands_over(r->view)) {
-		if (now_ns - s->next_survey_ns > s->pause_ns)
-			s->pause_ns = 0;
+		if (now_ns - s->next_survey_ns > later(s->pause_ns, backlog_period_ns(r)))
+			s->pause_ns = s->fruitless = 0;
 		rate = wanted_rate(r);
 		if (rate)
 			start_survey(r, rate);

@@ -27,7 +27,8 @@
 
 /*
  * The rate that another node's links must carry, in order to be clearly faster than links of this rate.  The first probe of an overload
- * asks for half as much again, because the rate is still uncertain.  Later ones ask for a sixth more.
+ * asks for half as much again, because the rate is still uncertain.  Later ones ask for a sixth more.  The rate of lossy links
+ * varies so much that each probe asks for twice that rate.
  */
 uint64_t slow_leader_faster_rate(const struct requests *, uint64_t rate, bool is_first);
 /* The pause after a fruitless survey or probe.  Pass the previous pause, or 0 for the first. */
