@@ -10,7 +10,6 @@ static const uint64_t FRAGMENT_NS = 4 * MS;     /* that one fragment occupies th
 static const uint64_t LOCAL_NS = 8 * MS, LOCAL_QUEUE_NS = 50 * MS;
 static const uint64_t JITTER_NS = 50 * MS;      /* with the base: the most that jitter adds to the queue */
 static const uint64_t REVERSE_QUEUE_NS = 100 * MS;      /* the most that the peer's queue adds to the base */
-static const uint64_t REVERSE_JITTER_NS = 10 * MS;      /* and to the jitter */
 static const uint64_t PERIOD_NS = 100 * MS;
 static const uint64_t IDLE_NS = 1000 * MS;      /* halves the ceiling */
 static const uint64_t DRAIN_NS = 1000 * MS;
@@ -163,9 +162,8 @@ static void add_round_trip(struct flow_window *w, const struct flow_sample *samp
 		w->peak = 0;
 	} else {
 		w->base_ns = MIN(w->base_ns, ns);
-		add_jitter(w, sample);
-		if (has_reverse_queue(w, now_ns))
-			w->jitter_ns = MIN(w->jitter_ns, REVERSE_JITTER_NS);
+		if (!has_reverse_queue(w, now_ns))
+			add_jitter(w, sample);
 	}
 	w->timed = true;
 	w->last_ns = ns;
