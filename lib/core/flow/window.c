@@ -13,7 +13,7 @@ static const uint64_t REVERSE_QUEUE_NS = 100 * MS;      /* the most that the pee
 static const uint64_t PERIOD_NS = 100 * MS;
 static const uint64_t IDLE_NS = 1000 * MS;      /* halves the ceiling */
 static const uint64_t DRAIN_NS = 1000 * MS;
-static const double RATE_MAX = 4, LOCAL_RATE = 0.02;    /* bytes per ns */
+static const double RATE_MAX = 4, LOCAL_RATE = 0.02, SLOW_RATE = 0.0004; /* bytes per ns */
 static const double PACE_GAIN = 1.4;
 static const double DRAIN_BELOW = 0.8;          /* of the peak rate */
 
@@ -123,9 +123,10 @@ size_t flow_window_probe_bytes(const struct flow_window *w)
 	return is_short(w) || !flow_window_has_rate(w) ? w->size / 4 : MIN(w->size / 4, 2 * w->fragment_bytes);
 }
 
+/* A link that is much faster than the reverse one needs a window for the whole delay, and builds no queue of its own. */
 static bool has_reverse_queue(const struct flow_window *w, uint64_t now_ns)
 {
-	return w->reverse_ns && now_ns - w->reverse_ns < w->mean_ns + PERIOD_NS;
+	return w->reverse_ns && now_ns - w->reverse_ns < w->mean_ns + PERIOD_NS && flow_window_has_rate(w) && rate(w) < SLOW_RATE;
 }
 
 bool flow_window_must_drain(const struct flow_window *w, uint64_t now_ns)

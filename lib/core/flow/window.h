@@ -7,7 +7,7 @@
  *
  *     window = rate * (base + a short queue) + about two fragments
  *
- * While the peer sends data too, the acknowledgments wait in its queue.  That delay is not jitter, and raises the base only up to
+ * While the peer sends data over a slow link too, the acknowledgments wait in its queue.  That delay is not jitter, and raises the base only up to
  * a limit.  Each side would otherwise enlarge its window by the other side's queue, again and again.
  *
  * A shaper can pass a burst much faster than its rate.  So the window also stays below a ceiling, which grows only

@@ -42,7 +42,7 @@ static void note_refusal(struct admit *a, struct space_write w)
 static enum space_verdict hand_over_or_refuse(struct admit *a, struct space_write w)
 {
 	quorum_hand_over(a->quorum, w);
-	return consensus_view(a->ctx.consensus)->transferring ? SPACE_WAIT : SPACE_REFUSE;
+	return view_hands_over(consensus_view(a->ctx.consensus)) ? SPACE_WAIT : SPACE_REFUSE;
 }
 
 enum space_verdict admit_write(struct admit *a, struct space_batch batch, struct space_write w)
