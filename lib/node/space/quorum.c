@@ -6,6 +6,8 @@
 
 enum { TRANSFER_ATTEMPTS = 3 };         /* after that many, a full leader assumes that it stays the leader */
 
+enum { FREEING_TIMEOUTS = 10, ROOMY_FACTOR = 4 };
+
 /* A node that has given way to another is unfit to lead for this long after the last write that it had no room for. */
 static const uint64_t UNFIT_NS = 600'000 * MS;
 
@@ -23,6 +25,11 @@ struct quorum {
 		uint64_t until_ns;
 		bool is_repeated;       /* it had done so before, and then seemed to have room again */
 	} unfit;
+	struct {
+		bool holds_writes;
+		uint64_t noted_ns;
+		uint64_t excess_ns;     /* by which the time with waiting writes has recently exceeded the time without */
+	} freeing;
 	uint64_t transfer_ns;           /* the earliest time for the next transfer of the leadership */
 	uint64_t led_epoch, led_since_ns;       /* of this node's last leadership */
 	unsigned transfers;             /* attempts in that leadership, without a long pause between them */
@@ -110,7 +117,7 @@ static int64_t best(const struct quorum *q, const struct survey *v, uint64_t set
 
 /* --- Transfers of the leadership --- */
 
-/* Of the most up-to-date voters in the set, returns the one with the most room.  A voter that lags may be slow or hung. */
+/* Of the most up-to-date voters in the set, returns the one with the most room.  A voter that lags may be hung, and slow links rank next. */
 static const char *best_successor(const struct quorum *q, const struct survey *v, uint64_t set)
 {
 	uint64_t current = consensus_view(q->ctx.consensus)->commit, most_match = 0;
@@ -118,7 +125,7 @@ static const char *best_successor(const struct quorum *q, const struct survey *v
 	int64_t most = 0;
 
 	for (uint32_t i = 0; i < v->standing.members.count; i++) {
-		uint64_t match = MIN(v->standing.match[i], current + 1);
+		uint64_t match = 2 * MIN(v->standing.match[i], current + 1) + !consensus_is_slow(q->ctx.consensus, v->standing.members.member[i].name);
 		int64_t room = v->state[i] + v->log[i];
 
 		if (!((set & v->voters) >> i & 1) || !room || match < most_match || (match == most_match && room <= most))
@@ -227,6 +234,37 @@ void quorum_hand_over(struct quorum *q, struct space_write w)
 	note_giving_way(q, w);
 	warn("node '%s' is transferring leadership: %s", env->id,
 	     memory_fits_write(q->capacity->memory, w) ? env_shortage(env) : "its memory is full");
+}
+
+/* Each wait may be short, if a slow disk frees a small volume again and again. */
+void quorum_note_freeing(struct quorum *q, bool holds_writes)
+{
+	const struct node_env *env = q->ctx.env;
+	uint64_t elapsed_ns = env->now_ns - q->freeing.noted_ns, roomy = 0;
+	struct survey v;
+
+	if (!holds_writes && !q->freeing.holds_writes && !q->freeing.excess_ns)
+		return;
+	if (q->freeing.holds_writes)
+		q->freeing.excess_ns += MIN(elapsed_ns, env->options->election_max_ns);
+	else
+		q->freeing.excess_ns -= MIN(q->freeing.excess_ns, elapsed_ns);
+	q->freeing.holds_writes = holds_writes;
+	q->freeing.noted_ns = env->now_ns;
+	if (q->freeing.excess_ns < FREEING_TIMEOUTS * env->options->election_max_ns)
+		return;
+	q->freeing.excess_ns = 0;
+	if (!view_can_propose(consensus_view(q->ctx.consensus)))
+		return;
+	survey(q, &v);
+	for (uint32_t i = 0; i < v.standing.members.count; i++)
+		roomy |= (uint64_t)(MIN(v.state[i], v.log[i]) / ROOMY_FACTOR > q->capacity->disk->margin + MAX(capacity_room(q->capacity).log, 0)) << i;
+	roomy &= v.responsive;
+	if (!is_quorum(q, &v, roomy) || !consensus_transfer(q->ctx.consensus, best_successor(q, &v, roomy)))
+		return;
+	q->unfit.is_repeated = true;
+	q->unfit.until_ns = env->now_ns + UNFIT_NS;
+	warn("node '%s' is transferring leadership: writes keep waiting while it frees disk space", env->id);
 }
 
 void quorum_note_entries(struct quorum *q, size_t len)

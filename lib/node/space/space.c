@@ -93,6 +93,7 @@ void space_turn(struct space *s)
 	quorum_note_commit(s->quorum);
 	quorum_update_if_due(s->quorum);
 	quorum_hand_over(s->quorum, (struct space_write){ .grows = true });
+	quorum_note_freeing(s->quorum, admit_is_waiting_for_disk(s->admit));
 	clients_update(s->clients);
 	followers_help_stalled(s->followers);
 	if (waited)
