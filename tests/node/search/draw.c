@@ -61,6 +61,7 @@ constexpr uint64_t SEEDS_PER_MISTAKES = 11;     /* a prime, because some choices
 
 static struct features forced_on, forced_off, emphasized;
 static bool themes_on[THEMES], themes_off[THEMES];
+static bool has_focus;                  /* the options select a feature or a theme, other than the protocol */
 static uint64_t dice;
 static struct buf *plan;
 
@@ -117,6 +118,7 @@ bool draw_force(const char *word)
 {
 	struct features *forced = *word == '+' ? &forced_on : &forced_off;
 
+	has_focus |= *word == '+' && strcmp(word, "+paxos");
 #define X(name, percent) if (!strcmp(word + 1, #name)) return forced->name = true;
 	FEATURES(X)
 #undef X
@@ -457,7 +459,7 @@ void draw_settings(uint64_t seed, struct buf *text)
 	plan = text;
 	draw_features(seed);
 	draw_put("seed", seed);
-	if (draw_is_unequal(false)) {
+	if (draw_is_unequal(seed, has_focus)) {
 		draw_unequal(plan);
 		return;
 	}

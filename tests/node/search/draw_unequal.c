@@ -8,6 +8,7 @@
 	X(late_weakness, 30) X(passing_weakness, 15) X(closed_loop, 30) X(light_load, 8) X(single_write, 12) \
 	X(weak_entrance, 10) X(loaded_transfer, 25)
 
+enum { SEEDS_PER_THEME = 17 };
 enum { LOAD_MS = 21000, SHORT_LOAD_MS = 14000, BACKOFF_LOAD_MS = 50000 };
 
 static struct unequal_features {
@@ -34,9 +35,9 @@ bool draw_unequal_force(const char *word)
 	return *flag = true;
 }
 
-bool draw_is_unequal(bool is_its_turn)
+bool draw_is_unequal(uint64_t seed, bool has_focus)
 {
-	return !is_forced_off && (is_forced_on || is_its_turn);
+	return !is_forced_off && (is_forced_on || (!has_focus && seed % SEEDS_PER_THEME == 0));
 }
 
 /* The stage needs the production limits and fixed members, so only a few requests and faults precede it. */
@@ -54,6 +55,9 @@ static void draw_features(void)
 	if (has.equal_links)
 		has.weak_disk = has.weak_memory = has.weak_volume = false;
 	has.weak_uplink |= has.equal_links;
+	/* See "Limits" in README.md. */
+	if (!is_forced_on && has.weak_uplink && !has.single_write)
+		has.weak_memory = false;
 }
 
 /* --- The nodes --- */

@@ -105,13 +105,13 @@ void unequal_judge_election(const struct node *previous, const struct node *lead
 {
 	struct backoff *backoff = &backoffs[previous - world.node];
 
-	if (is_requested || (leader == previous && unequal_has_unmeasured_links(leader)))
+	if (is_requested || unequal_has_unmeasured_links(previous))
 		return;
 	if (priority_of(leader) > priority_of(previous))
 		tell("%s IS PREFERRED", leader->name);
 	else if (may_give_way(previous))
 		*backoff = (struct backoff){ world.now_ns, MAX(FIRST_BACKOFF_NS, BACKOFF_FACTOR * backoff->length_ns) };
-	else if (!unequal_has_unmeasured_links(previous))
+	else
 		found(text_of("unequal nodes: the leader changes although %s", why_leader_should_stay(previous)),
 		      "from %s to %s at %" PRIu64 " ms", previous->name, leader->name, world.now_ns / MS);
 	judge_return(previous, leader);

@@ -174,8 +174,8 @@ uint64_t draw_scale(uint64_t most);
 
 /* draw_force for the theme on_unequal and its features. */
 bool draw_unequal_force(const char *word);
-/* True if the seed has that theme: because of the options, or else because it is the theme's turn. */
-bool draw_is_unequal(bool is_its_turn);
+/* True if the seed has that theme: because of the options, or in turn unless they focus on other features. */
+bool draw_is_unequal(uint64_t seed, bool has_focus);
 /* Appends all settings and knobs of such a seed, and reduces `with` to the features that suit the theme. */
 void draw_unequal(struct buf *plan);
 
