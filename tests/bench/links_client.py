@@ -24,6 +24,9 @@ BACKGROUND_PERIOD_SECONDS = 0.05
 LOAD_SECONDS = 5
 LOAD_WRITES_MIN, LOAD_WRITES_MAX = 3, 5000
 BACKLOG_SECONDS = 10        # a follower lacks what its link carries in this time
+OVERLOAD = 1.6
+OVERLOAD_SECONDS = 300
+SMALL_PERIOD_SECONDS, SMALL_LIMIT_SECONDS = 0.25, 1
 
 
 class Request:
@@ -196,6 +199,26 @@ class Experiments:
             "seconds": seconds, "lacked": lacked, "snapshots": counters["snapshots_installed"],
             "share": caught_up * lacked / (seconds * self.rate * (1 - BACKGROUND_LOAD)),
             "ratio": (counters["bytes_in"] - written) / max(lacked, 1)}
+
+    def overload(self, slow_node):
+        """Writes more through a follower than the leader's uplink carries, and times small writes meanwhile."""
+        if self.leader != slow_node:
+            yield self.client.send(self.leader, "transfer", f'"to":"{slow_node}"')
+        yield 3
+        assert (yield from self.status(slow_node))["role"] == "leader"
+        print("the experiment starts", file=sys.stderr, flush=True)
+        entry = next(node for node in NODES if node != slow_node)
+        start_ns = self.client.now_ns
+        self.period = self.value_bytes / (OVERLOAD * self.rate)
+        self.client.resume(self.write_series(entry, itertools.repeat("large")))
+        small = []
+        for _ in range(round(OVERLOAD_SECONDS / SMALL_PERIOD_SECONDS)):
+            small.append(self.client.write(entry, "small", 1))
+            yield SMALL_PERIOD_SECONDS
+        yield SMALL_LIMIT_SECONDS
+        late = [write for write in small if not write.succeeded() or write.seconds >= SMALL_LIMIT_SECONDS]
+        recovered_ns = late[-1].sent_ns + SMALL_PERIOD_SECONDS * SECOND_NS if late else start_ns
+        return {"late": len(late) / len(small), "recovery_seconds": (recovered_ns - start_ns) / SECOND_NS}
 
 
 def summary(requests):

@@ -54,11 +54,20 @@ def status(node):
                          "snapshots_installed": metric(metrics, "etcd_network_snapshot_receive_success")}}
 
 
+def post(node, path, fields):
+    connection = http.client.HTTPConnection(node, CLIENT_PORT, timeout=REPLY_SECONDS_MAX)
+    connection.request("POST", f"/v3/maintenance/{path}", json.dumps(fields))
+    return json.load(connection.getresponse())
+
+
 def control(node, kind, fields):
     """Performs a request that is not a read or a write, and returns the reply."""
     try:
         if kind == "status":
             return {"type": "ok"} | status(node)
+        if kind == "transfer":
+            post(node, "transfer-leadership", {"targetID": post(fields["to"], "status", {})["header"]["member_id"]})
+            return {"type": "ok"}
         socket.create_connection((fields["node"], CONTROL_PORT)).close()
         return {"type": "ok"}
     except (OSError, http.client.HTTPException) as error:
