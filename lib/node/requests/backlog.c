@@ -406,14 +406,16 @@ static void turn(struct requests *r)
 	}
 }
 
+/* A small memory budget holds writes back before they reach the backlog. */
 static void poll(struct requests *r)
 {
+	uint64_t held_bytes = r->view->leads ? r->queue[WAIT_CLASS_unrouted]->bytes.len : 0;
 	uint64_t delay_ns = earlier(2 * r->env->options->election_max_ns, r->env->options->request_timeout_ns / 4);
 	struct backlog *b = r->backlog;
 	unsigned *polls = &b->episode.delayed_polls;
 
 	sample(r);
-	if (b->is_saturated && b->bytes >= link_bytes_in(b->rate, delay_ns))
+	if (b->is_saturated && b->bytes + held_bytes >= link_bytes_in(b->rate, delay_ns))
 		*polls += *polls < DELAYED_POLLS_MAX;
 	else
 		*polls -= *polls > 0;
