@@ -55,9 +55,6 @@ static void draw_features(void)
 	if (has.equal_links)
 		has.weak_disk = has.weak_memory = has.weak_volume = false;
 	has.weak_uplink |= has.equal_links;
-	/* See "Limits" in README.md. */
-	if (!is_forced_on && has.weak_uplink && !has.single_write)
-		has.weak_memory = false;
 }
 
 /* --- The nodes --- */
