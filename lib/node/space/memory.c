@@ -4,6 +4,7 @@
 #include "lib/node/keys/demand.h"
 #include "lib/node/keys/memory.h"
 
+#include <inttypes.h>
 #include <sys/param.h>
 
 enum {
@@ -35,6 +36,16 @@ static int64_t find_slack(const struct memory_limit *budget)
 	return (int64_t)MIN(granted - MIN(granted, budget->bytes), SLACK_BYTES_MAX);
 }
 
+struct memory_account memory_account_of(struct space_context ctx)
+{
+	const struct node_options *options = ctx.env->options;
+
+	return (struct memory_account){
+		.ctx = ctx, .limit = (int64_t)budget_state_limit(options), .reserve = (int64_t)budget_reserve(options),
+		.margin = (int64_t)MIN(MARGIN_BYTES, options->memory.bytes / MARGINS_PER_BUDGET),
+	};
+}
+
 void memory_start(struct memory_account *m)
 {
 	m->slack = find_slack(&m->ctx.env->options->memory);
@@ -46,22 +57,12 @@ static bool has_budget(const struct memory_account *m)
 	return m->ctx.env->options->memory.bytes;
 }
 
-static int64_t reserve_bytes(const struct memory_account *m)
-{
-	return (int64_t)budget_reserve(m->ctx.env->options);
-}
-
-static int64_t limit(const struct memory_account *m)
-{
-	return (int64_t)budget_state_limit(m->ctx.env->options);
-}
-
 /* --- Measuring --- */
 
 /* The copies of a large value count as state, as far as half of the budget reserve does not hold them. */
 static int64_t bytes_for_copies(const struct memory_account *m, uint64_t len, int64_t copies)
 {
-	return MAX((int64_t)len * copies - reserve_bytes(m) / 2, 0);
+	return MAX((int64_t)len * copies - m->reserve / 2, 0);
 }
 
 /* The copies that one write makes.  They also cover the reads, the snapshots and the restarts of its value. */
@@ -100,7 +101,7 @@ static void measure_value_copies(struct memory_account *m, uint64_t largest_reco
 /* The same for a session, which is one line of a snapshot. */
 static int64_t bytes_for_session(const struct memory_account *m, uint64_t len)
 {
-	return MAX((int64_t)len * COPIES_OF_A_SESSION - MAX(reserve_bytes(m) / 2, IMPORT_SESSION_BYTES), 0);
+	return MAX((int64_t)len * COPIES_OF_A_SESSION - MAX(m->reserve / 2, IMPORT_SESSION_BYTES), 0);
 }
 
 static void set_limits(const struct memory_account *m, struct kv *keys, int64_t gaps)
@@ -154,7 +155,6 @@ void memory_measure(struct memory_account *m)
 	registers = consensus_registers(m->ctx.consensus);
 	if (keys)
 		store = kv_memory(keys);
-	m->margin = (int64_t)MIN(MARGIN_BYTES, m->ctx.env->options->memory.bytes / MARGINS_PER_BUDGET);
 	measure_value_copies(m, store.largest_record, MIN(registers.largest_bytes, registers.bytes));
 	m->state = (int64_t)(store.state + registers.memory_bytes + m->ctx.env->counters->memory.watch_bytes) + m->value_copies;
 	m->data = m->state - (int64_t)store.sessions;
@@ -162,7 +162,7 @@ void memory_measure(struct memory_account *m)
 	m->state += m->session_copies;
 	m->files = file_bytes(m);
 	host_memory_update(&m->host, &m->ctx, (struct budget_use){ m->state, m->files, m->expected_peak });
-	m->below_limit = limit(m) - m->state - m->files - m->host.taken;
+	m->below_limit = m->limit - m->state - m->files - m->host.taken;
 	/* The memory of a small store consists of its empty tables. */
 	m->per_snapshot_byte = keys && kv_snapshot_bytes(keys) >= SAMPLE_BYTES ? (double)store.state / (double)kv_snapshot_bytes(keys) : 0;
 	m->ctx.env->counters->memory.longest_line_bytes = longest_line(m);
@@ -185,7 +185,7 @@ void memory_measure_as_disk(const struct memory_account *m, struct store_space *
 
 	if (consensus_view(m->ctx.consensus)->leads)
 		bytes = MIN(bytes, MAX(m->below_limit, m->margin));
-	disk->total = (uint64_t)limit(m);
+	disk->total = (uint64_t)m->limit;
 	disk->free = (uint64_t)MAX(bytes, 0);
 }
 
@@ -219,13 +219,25 @@ static int64_t find_longest_write(const struct memory_account *m)
 	return fitting;
 }
 
+/* The search is expensive, so its result stands until the room has changed by a small part of the margin. */
+static void update_longest_write(struct memory_account *m)
+{
+	struct write_basis old = m->basis, now = { memory_room(m), m->value_copies, m->write_copies, m->recent_largest };
+
+	if (m->longest_write && imaxabs(now.room - old.room) <= m->margin / 16 && now.value_copies == old.value_copies &&
+	    now.write_copies == old.write_copies && now.recent_largest == old.recent_largest)
+		return;
+	m->basis = now;
+	m->longest_write = find_longest_write(m);
+}
+
 /* Sessions come and go.  A little room that they return does not end a shortage, so that refusals are steady. */
 void memory_update_low(struct memory_account *m)
 {
 	if (state_room(m) <= 0)
 		m->low_data = m->data;
 	m->is_low = state_room(m) <= 0 || (m->is_low && m->data >= m->low_data && state_room(m) < m->margin / 4);
-	m->longest_write = find_longest_write(m);
+	update_longest_write(m);
 	m->is_limited = m->longest_write < (int64_t)m->ctx.env->options->line_max || memory_for_transit(m) < largest_peak(m);
 }
 
@@ -274,7 +286,7 @@ const char *memory_remedy(const struct memory_account *m)
 static int64_t room_for_peak(const struct memory_account *m, int64_t unused_by_state)
 {
 	const struct node_env *env = m->ctx.env;
-	int64_t planned = unused_by_state + reserve_bytes(m) / 3 * 2;
+	int64_t planned = unused_by_state + m->reserve / 3 * 2;
 	int64_t unused = (int64_t)(env->options->memory.bytes + env->counters->memory.spare_bytes / 2) - m->host.taken - m->host.held;
 
 	return m->host.held ? MIN(planned, unused / 3 * 2) : planned;
@@ -288,7 +300,7 @@ int64_t memory_for_peak(const struct memory_account *m)
 /* The last third of a tiny budget reserve does not hold the program. */
 static int64_t program_excess(const struct memory_account *m)
 {
-	return MAX(PROGRAM_BYTES - reserve_bytes(m) / 3 - m->slack, 0);
+	return MAX(PROGRAM_BYTES - m->reserve / 3 - m->slack, 0);
 }
 
 /* A follower may hold a value whose copies exceed its budget, and then lacks that room. */
@@ -319,7 +331,7 @@ bool memory_fits_write(const struct memory_account *m, struct space_write w)
 
 void memory_expect_peak(struct memory_account *m, int64_t bytes)
 {
-	int64_t borrowed = has_budget(m) ? bytes - reserve_bytes(m) / 3 - m->value_copies : 0;
+	int64_t borrowed = has_budget(m) ? bytes - m->reserve / 3 - m->value_copies : 0;
 	bool is_higher = borrowed > m->expected_peak;
 
 	if (borrowed <= m->expected_peak / 2)
@@ -333,12 +345,12 @@ void memory_expect_peak(struct memory_account *m, int64_t bytes)
 /* Half of the way to the ceiling, so that claims stall no follower with an equal budget. */
 int64_t memory_for_claims(const struct memory_account *m)
 {
-	return state_room(m) + reserve_bytes(m) / 6;
+	return state_room(m) + m->reserve / 6;
 }
 
 uint64_t memory_for_backups(const struct memory_account *m)
 {
-	return has_budget(m) ? (uint64_t)MAX(m->below_limit + reserve_bytes(m) / 3, 0) : UINT64_MAX;
+	return has_budget(m) ? (uint64_t)MAX(m->below_limit + m->reserve / 3, 0) : UINT64_MAX;
 }
 
 /* --- Followers --- */
@@ -351,13 +363,13 @@ static int64_t follower_room(const struct memory_account *m)
 
 int64_t memory_below_ceiling(const struct memory_account *m)
 {
-	return has_budget(m) ? follower_room(m) + reserve_bytes(m) / 3 : ROOM_UNLIMITED;
+	return has_budget(m) ? follower_room(m) + m->reserve / 3 : ROOM_UNLIMITED;
 }
 
 /* A state that is above the budget still needs the deletes that its leader sends. */
 bool memory_fits_backlog(const struct memory_account *m, uint64_t bytes)
 {
-	return !has_budget(m) || (int64_t)bytes <= MAX(memory_below_ceiling(m), reserve_bytes(m) / 4);
+	return !has_budget(m) || (int64_t)bytes <= MAX(memory_below_ceiling(m), m->reserve / 4);
 }
 
 /* The old state is freed before the new one is loaded, and no longer needs the room for its copies. */
@@ -373,7 +385,7 @@ bool memory_fits_snapshot(struct memory_account *m, uint64_t bytes, uint64_t lin
 	int64_t needed = (int64_t)kv_memory_of_snapshot(bytes, lines);
 	const struct kv *keys = apply_keys(m->ctx.apply);
 
-	if (!has_budget(m) || !keys || needed <= (int64_t)kv_memory(keys).state || needed <= room_without_keys(m) + reserve_bytes(m) / 3)
+	if (!has_budget(m) || !keys || needed <= (int64_t)kv_memory(keys).state || needed <= room_without_keys(m) + m->reserve / 3)
 		return true;
 	m->per_offered_byte = (double)needed / (double)bytes;
 	return false;
@@ -381,10 +393,10 @@ bool memory_fits_snapshot(struct memory_account *m, uint64_t bytes, uint64_t lin
 
 struct load_room memory_for_loading(const struct memory_account *m)
 {
-	int64_t room = ROOM_UNLIMITED, unused_slack = MAX(m->slack - MAX(PROGRAM_BYTES - reserve_bytes(m) / 3, 0), 0);
+	int64_t room = ROOM_UNLIMITED, unused_slack = MAX(m->slack - MAX(PROGRAM_BYTES - m->reserve / 3, 0), 0);
 
 	if (has_budget(m))
-		room = MAX(room_without_keys(m) + reserve_bytes(m) / 3 * 2 - program_excess(m), 0);
+		room = MAX(room_without_keys(m) + m->reserve / 3 * 2 - program_excess(m), 0);
 	return (struct load_room){ room, room + unused_slack };
 }
 

@@ -38,11 +38,13 @@ struct memory_account {
 	uint64_t recent_until_ns;
 	int64_t files;                  /* of --volatile */
 	int64_t below_limit;            /* the bytes up to the state's limit; negative above it */
+	int64_t limit, reserve;         /* the two parts of the budget */
 	int64_t margin;
 	int64_t slack;                  /* the memory that the system grants beyond the budget, up to a limit */
 	int64_t write_copies;           /* the number of copies that one write makes */
 	bool is_limited;                /* some request within the documented limits would not fit */
 	int64_t longest_write;          /* that fits and grows the state; at most the longest line of a client */
+	struct write_basis { int64_t room, value_copies, write_copies; uint64_t recent_largest; } basis;       /* of that length */
 	/* The memory per byte of a snapshot: of this state, and of the last one from a peer that was too large. */
 	double per_snapshot_byte, per_offered_byte;
 	bool is_low;
@@ -51,6 +53,7 @@ struct memory_account {
 	uint64_t expected_until_ns;
 };
 
+struct memory_account memory_account_of(struct space_context);
 /* Call it when the directory is loaded. */
 void memory_start(struct memory_account *);
 /* Also sets the limits that follow from the spare memory.  Only the second function changes `is_low`. */

@@ -141,7 +141,7 @@ void space_note_room(struct space *s, struct wire_text peer, const struct wire_v
 
 bool space_has_reports(const struct space *s)
 {
-	return s->reports.count > 0 || s->reports.dispensable_epoch || s->reports.is_needed;
+	return reports_end_by_omission(&s->reports);
 }
 
 bool space_may_send_entries(struct space *s, const char *peer)

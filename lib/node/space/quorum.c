@@ -19,7 +19,7 @@ struct quorum {
 	struct reports *reports;
 	struct room room;
 	int64_t peak_room;
-	uint64_t surveyed_ns;
+	uint64_t survey_due_ns;
 	struct {
 		struct space_write write;       /* for which this node has last handed over the leadership */
 		uint64_t until_ns;
@@ -196,6 +196,7 @@ static void note_leadership(struct quorum *q)
 	q->led_epoch = view->epoch;
 	q->led_since_ns = q->ctx.env->now_ns;
 	q->transfers = 0;
+	q->survey_due_ns = 0;
 }
 
 static void note_giving_way(struct quorum *q, struct space_write w)
@@ -236,12 +237,30 @@ void quorum_hand_over(struct quorum *q, struct space_write w)
 	     memory_fits_write(q->capacity->memory, w) ? env_shortage(env) : "its memory is full");
 }
 
+[[gnu::cold]] static void hand_over_to_roomy_disk(struct quorum *q)
+{
+	const struct node_env *env = q->ctx.env;
+	uint64_t roomy = 0;
+	struct survey v;
+
+	if (!view_can_propose(consensus_view(q->ctx.consensus)))
+		return;
+	survey(q, &v);
+	for (uint32_t i = 0; i < v.standing.members.count; i++)
+		roomy |= (uint64_t)(MIN(v.state[i], v.log[i]) / ROOMY_FACTOR > q->capacity->disk->margin + MAX(capacity_room(q->capacity).log, 0)) << i;
+	roomy &= v.responsive;
+	if (!is_quorum(q, &v, roomy) || !consensus_transfer(q->ctx.consensus, best_successor(q, &v, roomy)))
+		return;
+	q->unfit.is_repeated = true;
+	q->unfit.until_ns = env->now_ns + UNFIT_NS;
+	warn("node '%s' is transferring leadership: writes keep waiting while it frees disk space", env->id);
+}
+
 /* Each wait may be short, if a slow disk frees a small volume again and again. */
 void quorum_note_freeing(struct quorum *q, bool holds_writes)
 {
 	const struct node_env *env = q->ctx.env;
-	uint64_t elapsed_ns = env->now_ns - q->freeing.noted_ns, roomy = 0;
-	struct survey v;
+	uint64_t elapsed_ns = env->now_ns - q->freeing.noted_ns;
 
 	if (!holds_writes && !q->freeing.holds_writes && !q->freeing.excess_ns)
 		return;
@@ -254,17 +273,7 @@ void quorum_note_freeing(struct quorum *q, bool holds_writes)
 	if (q->freeing.excess_ns < FREEING_TIMEOUTS * env->options->election_max_ns)
 		return;
 	q->freeing.excess_ns = 0;
-	if (!view_can_propose(consensus_view(q->ctx.consensus)))
-		return;
-	survey(q, &v);
-	for (uint32_t i = 0; i < v.standing.members.count; i++)
-		roomy |= (uint64_t)(MIN(v.state[i], v.log[i]) / ROOMY_FACTOR > q->capacity->disk->margin + MAX(capacity_room(q->capacity).log, 0)) << i;
-	roomy &= v.responsive;
-	if (!is_quorum(q, &v, roomy) || !consensus_transfer(q->ctx.consensus, best_successor(q, &v, roomy)))
-		return;
-	q->unfit.is_repeated = true;
-	q->unfit.until_ns = env->now_ns + UNFIT_NS;
-	warn("node '%s' is transferring leadership: writes keep waiting while it frees disk space", env->id);
+	hand_over_to_roomy_disk(q);
 }
 
 void quorum_note_entries(struct quorum *q, size_t len)
@@ -368,6 +377,15 @@ static void find_dispensable(struct quorum *q, const struct survey *v)
 	}
 }
 
+/* A leader that needs a peer keeps that peer's backlog current. */
+static uint64_t survey_period_ns(const struct quorum *q)
+{
+	for (size_t i = 0; i < q->reports->count; i++)
+		if (consensus_view(q->ctx.consensus)->leads && !q->reports->peer[i].dispensable)
+			return FRESH_NS;
+	return reports_period_ns(q->reports);
+}
+
 void quorum_update(struct quorum *q)
 {
 	struct survey v;
@@ -377,9 +395,9 @@ void quorum_update(struct quorum *q)
 	reports_forget_old(q->reports);
 	q->room = unlimited;
 	q->peak_room = ROOM_UNLIMITED;
+	q->survey_due_ns = UINT64_MAX;
 	if (!q->reports->count)
 		return;
-	q->surveyed_ns = q->ctx.env->now_ns;
 	survey(q, &v);
 	/* If silence alone breaks the quorum, the disks are not the cause. */
 	set = is_quorum(q, &v, v.responsive | v.self) ? v.responsive | v.self : v.voters;
@@ -388,12 +406,12 @@ void quorum_update(struct quorum *q)
 		q->peak_room = best(q, &v, set, v.peak);
 	}
 	find_dispensable(q, &v);
+	q->survey_due_ns = q->reports->shows_shortage ? 0 : q->ctx.env->now_ns + survey_period_ns(q);
 }
 
 void quorum_update_if_due(struct quorum *q)
 {
-	if (q->reports->count && !reports_show_shortage(q->reports) && q->ctx.env->now_ns < q->surveyed_ns + FRESH_NS)
-		note_leadership(q);
-	else
+	note_leadership(q);
+	if (q->reports->shows_shortage || q->ctx.env->now_ns >= q->survey_due_ns)
 		quorum_update(q);
 }

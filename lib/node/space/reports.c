@@ -2,6 +2,7 @@
 #include "lib/node/space/reports.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <sys/param.h>
 
 /* More than a leader can have in flight. */
@@ -11,7 +12,8 @@
 enum { RESEND_NS_PER_BYTE = 100'000 };
 enum { RESEND_FREELY_BYTES = 16 << 10 };
 
-static const uint64_t LIMITS_LAST_NS = 10 * FRESH_NS;
+enum { LASTING_PERIODS = 3 };
+
 static const uint64_t REGISTER_ROOM_STATED_NS = 600'000 * MS;
 
 static const struct peer_limits no_limits = {
@@ -34,6 +36,17 @@ static struct peer_report *find(struct reports *r, struct wire_text name)
 	return p ? &r->peer[p - r->peer] : nullptr;
 }
 
+uint64_t reports_period_ns(const struct reports *r)
+{
+	return MIN(IDLE_NS, r->ctx.env->options->election_max_ns);
+}
+
+/* True if the peer may leave its report out of most messages. */
+static bool is_periodic(const struct peer_report *p)
+{
+	return p->limits.write_room != ROOM_UNLIMITED && p->room.state;
+}
+
 /* --- Sending --- */
 
 /*
@@ -43,7 +56,7 @@ static struct peer_report *find(struct reports *r, struct wire_text name)
 static int64_t plenty_bytes(const struct reports *r)
 {
 	if (r->ctx.env->counters->memory.is_scarcer)
-		return (int64_t)MIN(DISK_PLENTY_BYTES, budget_reserve(r->ctx.env->options));
+		return MIN((int64_t)DISK_PLENTY_BYTES, r->capacity->memory->reserve);
 	if (r->ctx.env->options->lockstep && r->capacity->disk->measured.total >= DISK_PLENTY_BYTES)
 		return r->capacity->disk->margin + 2 * (int64_t)r->capacity->stall->dropped.bytes;
 	return (int64_t)DISK_PLENTY_BYTES;
@@ -106,15 +119,20 @@ static bool has_limits(const struct reports *r)
 	return r->capacity->memory->is_limited || long_dropped_bytes(stall) || stall_is_for_memory(stall);
 }
 
-static bool limits_are_due(struct reports *r, const char *peer, struct peer_report *p)
+/* The first message after a shortage replaces the report of that shortage. */
+static bool repetition_is_due(struct reports *r, const char *peer, struct peer_report *p, bool is_short)
 {
-	uint64_t *due_ns = p ? &p->limits_due_ns : &r->limits_due_ns;
+	const struct consensus_view *view = consensus_view(r->ctx.consensus);
+	const struct memory_account *memory = r->capacity->memory;
+	struct repetition *last = p ? &p->repetition : &r->repetition;
+	uint64_t now_ns = r->ctx.env->now_ns;
 
-	if (!p && strcmp(peer, consensus_view(r->ctx.consensus)->leader) != 0)
+	if (!p && strcmp(peer, view->leader) != 0)
 		return true;
-	if (r->ctx.env->now_ns < *due_ns)
+	if (!is_short && now_ns < last->due_ns && view->epoch == last->epoch &&
+	    imaxabs(memory->below_limit - last->below_limit) <= memory->margin / 4)
 		return false;
-	*due_ns = r->ctx.env->now_ns + FRESH_NS;
+	*last = (struct repetition){ is_short ? 0 : now_ns + reports_period_ns(r), view->epoch, memory->below_limit };
 	return true;
 }
 
@@ -122,13 +140,14 @@ void reports_put(struct reports *r, const char *peer, struct buf *message)
 {
 	struct peer_report *p = r->count ? find(r, wire_text_of(peer)) : nullptr;
 	struct room room = capacity_room(r->capacity);
-	bool is_short = room.state < plenty_bytes(r), is_limited = has_limits(r) && (is_short || limits_are_due(r, peer, p));
+	bool is_short = room.state < plenty_bytes(r), is_limited = has_limits(r);
+	bool is_due = (is_limited || p) && repetition_is_due(r, peer, p, is_short);
 
 	assert(room.state >= 0);
 	assert(room.log >= 0);
-	if (is_limited)
+	if (is_limited && is_due)
 		put_limits(r, message);
-	if (is_limited || is_short) {
+	if ((is_limited && is_due) || is_short) {
 		put_number(message, "state_room", (uint64_t)room.state);
 		put_number(message, "log_room", (uint64_t)reported_log_room(r, room));
 		if (r->ctx.env->counters->memory.is_scarcer)
@@ -136,9 +155,9 @@ void reports_put(struct reports *r, const char *peer, struct buf *message)
 	}
 	if (!room.log && capacity_largest_snapshot(r->capacity) > 0)
 		buf_printf(message, ",\"snapshot_room\":%jd", (intmax_t)capacity_largest_snapshot(r->capacity));
-	if (p && p->dispensable)
+	if (p && p->dispensable && (is_due || !is_periodic(p)))
 		buf_puts(message, ",\"dispensable\":true");
-	else if (p && p->backlog)
+	if (p && !p->dispensable && p->backlog)
 		buf_printf(message, ",\"backlog\":%ju", (uintmax_t)p->backlog);
 }
 
@@ -149,6 +168,8 @@ void reports_note_dropped_register(struct reports *r)
 
 void reports_advise(struct reports *r, size_t position, bool dispensable, uint64_t backlog)
 {
+	if (dispensable != r->peer[position].dispensable)
+		r->peer[position].repetition.due_ns = 0;
 	r->peer[position].dispensable = dispensable;
 	r->peer[position].backlog = backlog;
 }
@@ -162,6 +183,9 @@ static void note_demand(struct reports *r, bool dispensable, const struct wire_v
 	uint64_t bytes = 0;
 
 	wire_u64(backlog, &bytes);
+	if (!dispensable && !bytes && r->ctx.env->now_ns < r->dispensable_until_ns)
+		return;
+	r->dispensable_until_ns = dispensable && c->memory->is_limited ? r->ctx.env->now_ns + LASTING_PERIODS * reports_period_ns(r) : 0;
 	r->is_needed = !dispensable && (!bytes || r->is_needed || (disk_log_fits(c->disk, bytes) && memory_fits_backlog(c->memory, bytes)));
 	r->dispensable_epoch = r->is_needed ? 0 : consensus_view(r->ctx.consensus)->epoch;
 	r->is_needed &= bytes > 0;
@@ -196,10 +220,27 @@ static struct peer_limits parse_limits(const struct wire_value *object, uint64_t
 	return limits;
 }
 
-/* True if the peer may merely have left out a report that is not due yet. */
-static bool outlasts_silence(const struct reports *r, const struct peer_report *p)
+/* Until this time, the peer may merely have left out a report that is not due yet. */
+static uint64_t lasts_until_ns(const struct reports *r, const struct peer_report *p)
 {
-	return p->limits.write_room != ROOM_UNLIMITED && p->room.state && r->ctx.env->now_ns < p->reported_ns + LIMITS_LAST_NS;
+	return is_periodic(p) ? p->reported_ns + LASTING_PERIODS * reports_period_ns(r) : 0;
+}
+
+/* Call it after each change of the reports. */
+static void summarize(struct reports *r)
+{
+	r->shows_shortage = false;
+	r->reports_last_ns = UINT64_MAX;
+	for (const struct peer_report *p = r->peer; p < r->peer + r->count; p++) {
+		r->shows_shortage |= !is_periodic(p) || (uint64_t)MIN(p->room.state, p->room.log) < p->limits.budget / 4;
+		r->reports_last_ns = MIN(r->reports_last_ns, lasts_until_ns(r, p));
+	}
+}
+
+static void forget(struct reports *r, struct peer_report *p)
+{
+	*p = r->peer[--r->count];
+	summarize(r);
 }
 
 bool reports_receive(struct reports *r, struct wire_text name, const struct wire_value field[SPACE_FIELDS])
@@ -213,8 +254,8 @@ bool reports_receive(struct reports *r, struct wire_text name, const struct wire
 	if (wire_text_is(name, view->leader))
 		note_demand(r, wire_true(&field[DISPENSABLE]), &field[BACKLOG]);
 	if (!wire_u64(&field[STATE_ROOM], &state) || !wire_u64(&field[LOG_ROOM], &log)) {
-		if (p && !outlasts_silence(r, p))
-			*p = r->peer[--r->count];
+		if (p && r->ctx.env->now_ns >= lasts_until_ns(r, p))
+			forget(r, p);
 		return false;
 	}
 	if (is_new && r->count == MEMBERS_MAX)
@@ -231,6 +272,7 @@ bool reports_receive(struct reports *r, struct wire_text name, const struct wire
 	p->room = (struct room){ (int64_t)state, (int64_t)log };
 	p->snapshot_room = (int64_t)snapshot;
 	p->reported_ns = r->ctx.env->now_ns;
+	summarize(r);
 	return is_new;
 }
 
@@ -238,17 +280,16 @@ void reports_forget_old(struct reports *r)
 {
 	for (size_t i = r->count; i-- > 0;)
 		if (r->ctx.env->now_ns - r->peer[i].reported_ns > REPORT_TIMEOUTS * r->ctx.env->options->election_max_ns)
-			r->peer[i] = r->peer[--r->count];
+			forget(r, &r->peer[i]);
 }
 
 /* --- Queries --- */
 
-bool reports_show_shortage(const struct reports *r)
+bool reports_end_by_omission(const struct reports *r)
 {
-	for (const struct peer_report *p = r->peer; p < r->peer + r->count; p++)
-		if (p->limits.write_room == ROOM_UNLIMITED || (uint64_t)MIN(p->room.state, p->room.log) < p->limits.budget / 4)
-			return true;
-	return false;
+	uint64_t now_ns = r->ctx.env->now_ns;
+
+	return (r->count && now_ns >= r->reports_last_ns) || (r->dispensable_epoch && now_ns >= r->dispensable_until_ns) || r->is_needed;
 }
 
 struct room reports_peer_room(const struct reports *r, const char *name)

@@ -14,7 +14,8 @@
  *
  * A node whose memory is too small for some request reports its room however much that is.  It adds `limits`, because a long
  * request needs many times its length.  So does a stalled node.  struct peer_limits has the fields.  While it has plenty of
- * room otherwise, it leaves the report out of most messages, and the receiver keeps the last one for a short time.
+ * room otherwise, it repeats the report only a few times per second, and when the epoch or its memory changes.  The leader
+ * repeats `dispensable` to such a node equally seldom.  The receiver of either keeps the last one for a few such periods.
  *
  * Invariants: a report counts for at most REPORT_TIMEOUTS election timeouts.  A node never reports negative room.
  */
@@ -37,6 +38,12 @@ struct peer_limits {
 	uint64_t refused_snapshot;      /* the index of a snapshot that exceeds its memory */
 };
 
+/* When the fields that most messages leave out were last sent to a peer. */
+struct repetition {
+	uint64_t due_ns, epoch;
+	int64_t below_limit;            /* of this node's memory */
+};
+
 struct peer_report {
 	char name[WIRE_NAME_BYTES_MAX + 1];
 	struct room room;
@@ -47,7 +54,7 @@ struct peer_report {
 	uint64_t backlog;               /* otherwise: the bytes that the peer has to log in order to catch up */
 	uint64_t reported_ns;
 	uint64_t probe_ns;              /* when a stalled peer is next sent entries */
-	uint64_t limits_due_ns;         /* when this node next repeats its limits to the peer */
+	struct repetition repetition;
 	uint64_t sent_epoch, sent_ns;   /* when it last got entries */
 };
 
@@ -58,7 +65,10 @@ struct reports {
 	struct peer_report peer[MEMBERS_MAX];   /* those with little room */
 	uint64_t dispensable_epoch;     /* the leader of this epoch has no use for this node; 0: none has stated that */
 	bool is_needed;                 /* the leader needs this node, which has had room for its backlog */
-	uint64_t limits_due_ns;         /* as in peer_report, for a leader without a report */
+	uint64_t dispensable_until_ns;  /* until then, that holds even if the leader's messages leave it out */
+	struct repetition repetition;   /* for a leader without a report */
+	uint64_t reports_last_ns;       /* until then, a message without the fields ends no report */
+	bool shows_shortage;            /* false if the peers report only because of their limits, and have a quarter of their budgets left */
 	uint64_t states_register_room_ns;       /* until this time */
 };
 
@@ -72,8 +82,10 @@ void reports_advise(struct reports *, size_t position, bool dispensable, uint64_
 bool reports_receive(struct reports *, struct wire_text peer, const struct wire_value field[SPACE_FIELDS]);
 void reports_forget_old(struct reports *);
 
-/* False if the peers report only because of their limits, and a quarter of each budget is still room for the state. */
-bool reports_show_shortage(const struct reports *);
+/* The time between two reports of a node that has plenty of room within its limits. */
+uint64_t reports_period_ns(const struct reports *);
+/* True if reports_receive must also see the messages without the fields. */
+bool reports_end_by_omission(const struct reports *);
 /* Unlimited for a peer without a report. */
 struct room reports_peer_room(const struct reports *, const char *name);
 struct peer_limits reports_peer_limits(const struct reports *, struct wire_text name);

@@ -3,7 +3,7 @@
 
 bool space_has_shortage(const struct space *s)
 {
-	return s->capacity.is_low || s->memory.is_low || reports_show_shortage(&s->reports);
+	return s->capacity.is_low || s->memory.is_low || s->reports.shows_shortage;
 }
 
 bool space_lacks_disk(const struct space *s, int64_t bytes)

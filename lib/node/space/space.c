@@ -12,7 +12,7 @@ struct space *space_new(const struct node_env *env, struct storage *storage, con
 	struct space *s = must_calloc(1, sizeof(*s));
 
 	s->ctx = (struct space_context){ .env = env, .storage = storage, .outbox = outbox, .consensus = consensus, .apply = apply };
-	s->memory = (struct memory_account){ .ctx = s->ctx };
+	s->memory = memory_account_of(s->ctx);
 	s->disk = (struct disk){ .ctx = s->ctx };
 	s->capacity = (struct capacity){ .ctx = s->ctx, .disk = &s->disk, .memory = &s->memory, .stall = &s->stall };
 	s->reports = (struct reports){ .ctx = s->ctx, .capacity = &s->capacity };
@@ -92,7 +92,8 @@ void space_turn(struct space *s)
 	capacity_update_low(&s->capacity, is_exhausted);
 	quorum_note_commit(s->quorum);
 	quorum_update_if_due(s->quorum);
-	quorum_hand_over(s->quorum, (struct space_write){ .grows = true });
+	if (s->capacity.is_low || s->capacity.plenty <= 0)
+		quorum_hand_over(s->quorum, (struct space_write){ .grows = true });
 	quorum_note_freeing(s->quorum, admit_is_waiting_for_disk(s->admit));
 	clients_update(s->clients);
 	followers_help_stalled(s->followers);

@@ -121,7 +121,7 @@ bool space_is_stalled(const struct space *);
 void space_put_room(struct space *, const char *peer, struct buf *message);
 /* Stores the SPACE_FIELD_NAMES of a peer's message.  If they are absent, the peer has plenty of room. */
 void space_note_room(struct space *, struct wire_text peer, const struct wire_value field[SPACE_FIELDS]);
-/* True if some peer has sent such fields, so that space_note_room must also see messages without the fields. */
+/* True if a report would end with a message that lacks such fields, so that space_note_room must see that one too. */
 bool space_has_reports(const struct space *);
 /* False if a message with entries should be left out, because the peer has no room for them. */
 bool space_may_send_entries(struct space *, const char *peer);
