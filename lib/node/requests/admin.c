@@ -1,5 +1,5 @@
 /*
- * admin: the requests join, leave, transfer, snapshot and scrub.
+ * admin: the requests join, leave, transfer and snapshot.
  *
  * The first three go to the leader.  A change that the protocol cannot accept yet, because the previous one is not
  * committed, waits and is retried.  So is one that another leader's change has overridden.  The reply is sent when the
@@ -17,7 +17,6 @@
 #include "lib/node/requests/preference.h"
 #include "lib/node/requests/progress.h"
 #include "lib/node/requests/read.h"
-#include "lib/node/requests/status.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -399,29 +398,10 @@ static void receive_snapshot(struct requests *r, const struct origin *from, stru
 	r->admin->recheck = true;
 }
 
-/* A pass can take longer than any timeout, so the client polls the status for its result. */
-static void start_scrub(struct requests *r, const struct origin *from)
-{
-	struct buf fields = { 0 };
-
-	apply_request_comparison(r->apply);
-	buf_printf(&fields, "\"type\":\"scrub_ok\",\"scrubs\":%ju", (uintmax_t)storage_request_scrub(r->storage));
-	outbox_reply(r->outbox, from, (struct wire_text){ fields.at, fields.len });
-	buf_release(&fields);
-}
-
 static bool receive(struct requests *r, const struct origin *from, struct wire_text type, struct wire_text body)
 {
 	enum admin_kind kind = 0;
 
-	if (wire_text_is(type, "status")) {
-		status_reply(r, from, body);
-		return true;
-	}
-	if (wire_text_is(type, "scrub")) {
-		start_scrub(r, from);
-		return true;
-	}
 	while (kind < ADMIN_KINDS && !wire_text_is(type, kinds[kind].type))
 		kind++;
 	if (kind == ADMIN_KINDS)

@@ -30,6 +30,7 @@
 	X(read_index) \
 	X(lease_timers) \
 	X(ticks) \
+	X(inspection) \
 	X(admin) \
 	X(rounds) \
 	X(round_trip) \
