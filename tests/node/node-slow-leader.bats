@@ -156,6 +156,7 @@ count_replies() {
 	assert_equal "$(grep -o -E '"in_reply_to":(13001|13101|11001)' replies | cut -d : -f 2 | xargs)" '13001 13101 11001'
 	assert_equal "$(reply 11001) $(reply 13001)" 'transfer_ok write_ok'
 	assert grep -q "limits writes until the target of a transfer has caught up" replies
+	assert [ "$(count_replies '"write_ok","in_reply_to":1[345].00')" -gt 0 ]
 }
 
 @test "a transfer to a follower that needs minutes to catch up fails soon" {
@@ -163,7 +164,7 @@ count_replies() {
 		writes 5000 100 10 n1 500000
 		request 7001 n1 '"type":"transfer","to":"n3"'
 	} | simulate 9000 --delay 1ms --link 'n1>n3:rate=500kbit'
-	assert_equal "$(reply 7001)" 'the leadership transfer timed out'
+	assert_regex "$(reply 7001)" 'timed out: the target lags too far behind'
 }
 
 @test "a leader gives way to a voter that is only a little faster" {
@@ -175,6 +176,12 @@ count_replies() {
 	node_options=(--election-timeout 500ms-1s --request-timeout 1s)
 	overload 5000 12000 n2 | simulate 12000 "${SLOW_UPLINK[@]}"
 	assert_equal "$(elections)" 1
+}
+
+@test "a successor whose own uplink becomes slow later gives way too" {
+	echo '{"at":"17s","type":"link","link":"n2>n*","rate":"1mbit"}' >faults
+	{ overload 5000 10000 n2; overload 18000 25000 n2; } | simulate 25000 --rate 5mbit "${SLOW_UPLINK[@]}" --plan faults
+	assert_equal "$(last_status n2 .leader) $(elections)" '"n3" 2'
 }
 
 @test "a node that has given way is not elected when its successor crashes" {

@@ -155,7 +155,7 @@ static inline bool consensus_transfer(struct consensus *consensus, const char *n
 /* The same for a client's request.  Such a transfer throttles the writes if its target lags far behind: see drain.h. */
 const struct outcome *consensus_request_transfer(struct consensus *, const char *name);
 /* While the view is throttling: true if a write of this size may be proposed. */
-bool consensus_spend_drain_credit(struct consensus *, size_t bytes);
+bool consensus_throttle_admits(struct consensus *, size_t bytes, bool is_short);
 
 /* As a leader whose links are too slow: the first starts a transfer, or returns false, and the second steps down immediately. */
 bool consensus_give_way(struct consensus *, const char *name);

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-static const uint64_t MEASURE_NS = 1'000'000'000;
+static const uint64_t SECOND_NS = 1'000'000'000;
 
 enum { THROTTLE_DIVISOR = 4, THROTTLE_TIMEOUTS = 12 };
 
@@ -63,22 +63,24 @@ static bool throttle(struct consensus *c, struct target_progress p)
 	uint64_t now_ns = c->env->now_ns, timeout_ns = c->env->options->request_timeout_ns, share = p.rate / THROTTLE_DIVISOR;
 	struct drain *d = &c->drain;
 
-	d->credit = earlier(d->credit + link_bytes_in(share, now_ns - d->credited_ns), share);
-	d->credited_ns = d->started_ns = now_ns;
+	d->write_rate = later(share / 2, 1);
+	d->started_ns = now_ns;
 	d->last = storage_last_index(c->storage);
 	d->committed_ns = 0;
 	c->view.throttling = !arrives_by(c, p, now_ns + timeout_ns / THROTTLE_DIVISOR);
 	p.rate -= share;
 	return p.idle_ns < timeout_ns && p.bytes < WIRE_NUMBER_MAX &&
-	       (now_ns - d->throttled_ns < MEASURE_NS || arrives_by(c, p, d->throttled_ns + THROTTLE_TIMEOUTS * timeout_ns));
+	       (now_ns - d->throttled_ns < SECOND_NS || arrives_by(c, p, d->throttled_ns + THROTTLE_TIMEOUTS * timeout_ns));
 }
 
-/* A write may take half of the credit, so that large ones leave some to small ones. */
-bool consensus_spend_drain_credit(struct consensus *c, size_t bytes)
+/* Short and long writes each get half of the share.  A write of any size passes once the earlier ones are paid for. */
+bool consensus_throttle_admits(struct consensus *c, size_t bytes, bool is_short)
 {
-	if (bytes > c->drain.credit / 2)
+	uint64_t now_ns = c->env->now_ns, *paid_ns = &c->drain.paid_ns[is_short];
+
+	if (*paid_ns > now_ns + SECOND_NS)
 		return false;
-	c->drain.credit -= bytes;
+	*paid_ns = later(*paid_ns, now_ns) + bytes * SECOND_NS / c->drain.write_rate;
 	return true;
 }
 

@@ -22,7 +22,8 @@ struct drain {
 	bool is_allowed;                /* the running transfer has had no drain yet */
 	bool is_requested;              /* it may throttle */
 	uint64_t throttled_ns;          /* when that has started, or 0 */
-	uint64_t credit, credited_ns;   /* the bytes of the writes that it may admit */
+	uint64_t write_rate;            /* the bytes per second for long writes, and as many for short ones */
+	uint64_t paid_ns[2];            /* when the admitted writes of those two kinds will have used up that rate */
 	uint64_t started_ns;            /* of the transfer, or the end of the throttling */
 	uint64_t last;                  /* the leader's last index at that time */
 	uint64_t committed_ns;          /* when that index was committed, or 0 */

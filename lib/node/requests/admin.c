@@ -334,7 +334,7 @@ static void advance_change(struct requests *r, struct waiting *w)
 		return;
 	if (w->key & PROPOSED && (kind != ADMIN_TRANSFER || !is_fulfilled(r, kind, name))) {
 		if (kind == ADMIN_TRANSFER && r->view->leads && !view_hands_over(r->view))
-			wait_fail(r, w, WIRE_ABORT, "the leadership transfer timed out");
+			wait_fail(r, w, WIRE_ABORT, "the leadership transfer timed out: the target lags too far behind, or was not elected");
 		else if (kind == ADMIN_TRANSFER && consensus_can_forward(r->consensus))
 			wait_fail(r, w, WIRE_TIMEOUT, OTHER_ELECTED);
 		return;

@@ -27,7 +27,6 @@ struct episode {
 	uint64_t first_ns, last_ns;     /* of its congested samples; 0: there is no episode */
 	uint64_t mean_rate;             /* over about a request timeout, so that a brief stall causes no refusal */
 	uint64_t admitted, refused;     /* bytes; the first includes the backlog at its start */
-	bool is_lossy;                  /* one of its links has lost fragments */
 	unsigned delayed_polls;         /* rises with each poll that finds a long delay, and falls with any other */
 	uint64_t largest;               /* of its writes */
 	uint64_t remains, remains_ns;   /* the backlog at some time after that write has left it; 0: it has not */
@@ -43,7 +42,7 @@ struct backlog {
 	uint64_t rate, limit;
 	uint64_t sampled_ns;
 	bool is_fresh;                  /* a write of this turn has caused it */
-	bool is_saturated, is_holding;
+	bool is_saturated, is_lossy, is_holding;
 	struct episode episode;
 	uint64_t peak[2], peak_number;  /* the highest measured rates in this and the previous span of PEAK_PERIODS */
 };
@@ -131,7 +130,7 @@ static bool sample_followers(struct requests *r)
 			struct flow_load load = outbox_link_load(r->outbox, m->name, LANE_ENTRIES);
 
 			spare |= (uint64_t)!load.capacity << i;
-			b->episode.is_lossy |= load.is_lossy;
+			b->is_lossy |= load.is_lossy;
 			capacity[i] = load.unsent ? later(later(load.rate, load.capacity), 1) : UINT64_MAX;
 		}
 	}
@@ -155,7 +154,7 @@ static bool sample_leader(struct requests *r)
 
 	b->rate = later(load.rate, load.capacity);
 	b->is_saturated = load.capacity;
-	b->episode.is_lossy |= load.is_lossy;
+	b->is_lossy |= load.is_lossy;
 	b->bytes = load.unsent;
 	b->largest = load.largest;
 	return load.unsent;
@@ -233,7 +232,7 @@ static void sample(struct requests *r)
 
 	follow_epoch(r);
 	b->bytes = b->largest = b->rate = 0;
-	b->is_saturated = false;
+	b->is_saturated = b->is_lossy = false;
 	if (r->view->leads)
 		is_congested = sample_followers(r);
 	else if (consensus_can_forward(r->consensus))
@@ -311,7 +310,7 @@ bool backlog_refuse_for_drain(struct requests *r, const struct origin *from, siz
 {
 	const struct backlog *b = r->backlog;
 
-	if (r->view->throttling && !consensus_spend_drain_credit(r->consensus, len + ENVELOPE_BYTES)) {
+	if (r->view->throttling && !consensus_throttle_admits(r->consensus, len + ENVELOPE_BYTES, len <= SHORT_BYTES)) {
 		outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "the leader limits writes until the target of a transfer has caught up");
 		return true;
 	}
@@ -337,7 +336,7 @@ uint64_t backlog_rate(const struct requests *r)
 
 bool backlog_is_lossy(const struct requests *r)
 {
-	return r->backlog->episode.is_lossy;
+	return r->backlog->is_lossy;
 }
 
 uint64_t backlog_mean_rate(const struct requests *r)

@@ -35,7 +35,7 @@ void backlog_add_entries(struct requests *, uint64_t first_index, const struct w
 
 /* The bytes per second that the links deliver.  A brief stall of congested links does not lower it. */
 uint64_t backlog_rate(const struct requests *);
-/* True if they have lost or reordered data in the episode. */
+/* True if they have recently lost or reordered data. */
 bool backlog_is_lossy(const struct requests *);
 /* Their mean rate in the episode, or 0 if there is none. */
 uint64_t backlog_mean_rate(const struct requests *);

@@ -10,9 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static const uint64_t PROMISE_NS = 300 * UINT64_C(1'000'000'000);
-
-enum { ABSTAIN_PERIODS = 9, LOAD_PERIODS = 2 };
+enum { ABSTAIN_PERIODS = 9, KEPT_PERIODS = 4, LOAD_PERIODS = 2 };
 
 enum purpose : uint8_t { FOR_NOTHING, FOR_SURVEY, FOR_COMPLAINT, FOR_RETURN };
 
@@ -22,9 +20,10 @@ struct write_load {
 	uint64_t rate;                  /* of the earlier ones; it falls slowly, because a load may come in bursts */
 };
 
-/* A survey that this node has passed just before an epoch. */
+/* A survey that this node has passed just before an epoch.  It is kept once the node has led for a while without congestion. */
 struct promise {
-	uint64_t epoch, rate, until_ns;
+	uint64_t epoch, rate;
+	uint64_t congested_ns;
 };
 
 struct follower_links {
@@ -51,7 +50,7 @@ static void follow_epoch(struct requests *r)
 	f->epoch = r->view->epoch;
 	if (f->purpose == FOR_SURVEY && result->finished_ns && result->reaches_quorum &&
 	    r->env->now_ns - result->finished_ns < 2 * r->env->options->request_timeout_ns)
-		f->promise = (struct promise){ .epoch = f->epoch, .rate = result->rate, .until_ns = r->env->now_ns + PROMISE_NS };
+		f->promise = (struct promise){ .epoch = f->epoch, .rate = result->rate, .congested_ns = r->env->now_ns };
 	f->purpose = FOR_NOTHING;
 	f->survey = f->next_probe_ns = f->pause_ns = 0;
 }
@@ -60,7 +59,17 @@ uint64_t follower_links_promised_rate(const struct requests *r)
 {
 	const struct promise *p = &r->follower_links->promise;
 
-	return p->epoch == r->view->epoch && r->env->now_ns < p->until_ns ? p->rate : 0;
+	return p->epoch == r->view->epoch ? p->rate : 0;
+}
+
+static void review_promise(struct requests *r)
+{
+	struct promise *p = &r->follower_links->promise;
+
+	if (backlog_is_measured(r))
+		p->congested_ns = r->env->now_ns;
+	else if (r->env->now_ns - p->congested_ns >= KEPT_PERIODS * backlog_period_ns(r))
+		p->rate = 0;
 }
 
 /* --- Probes --- */
@@ -251,8 +260,10 @@ static void poll(struct requests *r)
 {
 	follow_epoch(r);
 	find_doubts(r);
-	if (r->view->leads)
+	if (r->view->leads) {
+		review_promise(r);
 		return;
+	}
 	if (r->follower_links->is_doubted)
 		measure_load(r);
 	if (backlog_is_overloaded(r) && may_succeed(r))

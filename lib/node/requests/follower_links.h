@@ -14,7 +14,7 @@
 
 /* False while the third reason applies.  Ask only when the leader requests this node's readiness. */
 bool follower_links_carry_load(struct requests *);
-/* At a leader: the rate of the survey by which it has got the leadership in the last five minutes, or 0. */
+/* At a leader: the rate of the survey by which it has got the leadership, if it has been congested ever since; else 0. */
 uint64_t follower_links_promised_rate(const struct requests *);
 
 #endif

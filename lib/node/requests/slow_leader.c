@@ -188,7 +188,7 @@ static bool has_fast_downlink(const struct survey *v, uint32_t position)
 	return false;
 }
 
-/* After a complaint, the successor must also be of help to that follower. */
+/* After a complaint, the successor must also be of help to that follower.  A slow one would move the leadership in circles. */
 static bool serves_better(const struct requests *r, uint32_t position)
 {
 	const struct slow_leader *s = r->slow_leader;
@@ -200,6 +200,8 @@ static bool serves_better(const struct requests *r, uint32_t position)
 		return false;
 	if (v->is_for_own_links || !follower)
 		return v->is_for_own_links;
+	if (consensus_is_slow(r->consensus, v->members.member[position].name))
+		return false;
 	complainant = (uint32_t)(follower - v->members.member);
 	if (s->complaint.is_about_replies)
 		return reaches(v, position, complainant) && has_fast_downlink(v, complainant);
