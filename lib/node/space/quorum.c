@@ -6,7 +6,7 @@
 
 enum { TRANSFER_ATTEMPTS = 3 };         /* after that many, a full leader assumes that it stays the leader */
 
-enum { FREEING_TIMEOUTS = 10, ROOMY_FACTOR = 4 };
+enum { WAITING_TIMEOUTS = 10, ROOMY_FACTOR = 4, UNSTATED_BUDGET_LINES = 12 };
 
 /* A node that has given way to another is unfit to lead for this long after the last write that it had no room for. */
 static const uint64_t UNFIT_NS = 600'000 * MS;
@@ -26,10 +26,10 @@ struct quorum {
 		bool is_repeated;       /* it had done so before, and then seemed to have room again */
 	} unfit;
 	struct {
-		bool holds_writes;
+		bool holds_writes, lacks_disk;
 		uint64_t noted_ns;
 		uint64_t excess_ns;     /* by which the time with waiting writes has recently exceeded the time without */
-	} freeing;
+	} waiting;
 	uint64_t transfer_ns;           /* the earliest time for the next transfer of the leadership */
 	uint64_t led_epoch, led_since_ns;       /* of this node's last leadership */
 	unsigned transfers;             /* attempts in that leadership, without a long pause between them */
@@ -237,7 +237,20 @@ void quorum_hand_over(struct quorum *q, struct space_write w)
 	     memory_fits_write(q->capacity->memory, w) ? env_shortage(env) : "its memory is full");
 }
 
-[[gnu::cold]] static void hand_over_to_roomy_disk(struct quorum *q)
+/* A peer that states no budget has room for the copies of the longest request. */
+static bool is_roomy(const struct quorum *q, const struct survey *v, uint32_t i, bool lacks_disk)
+{
+	const struct node_options *options = q->ctx.env->options;
+	uint64_t budget = reports_peer_limits(q->reports, wire_text_of(v->standing.members.member[i].name)).budget;
+
+	if (lacks_disk)
+		return MIN(v->state[i], v->log[i]) / ROOMY_FACTOR > q->capacity->disk->margin + MAX(capacity_room(q->capacity).log, 0);
+	if (!budget)
+		budget = UNSTATED_BUDGET_LINES * options->line_max;
+	return options->memory.bytes && budget / ROOMY_FACTOR >= options->memory.bytes && v->state[i] > capacity_room(q->capacity).state;
+}
+
+[[gnu::cold]] static void hand_over_to_roomy_quorum(struct quorum *q, bool lacks_disk)
 {
 	const struct node_env *env = q->ctx.env;
 	uint64_t roomy = 0;
@@ -247,33 +260,35 @@ void quorum_hand_over(struct quorum *q, struct space_write w)
 		return;
 	survey(q, &v);
 	for (uint32_t i = 0; i < v.standing.members.count; i++)
-		roomy |= (uint64_t)(MIN(v.state[i], v.log[i]) / ROOMY_FACTOR > q->capacity->disk->margin + MAX(capacity_room(q->capacity).log, 0)) << i;
+		roomy |= (uint64_t)is_roomy(q, &v, i, lacks_disk) << i;
 	roomy &= v.responsive;
 	if (!is_quorum(q, &v, roomy) || !consensus_transfer(q->ctx.consensus, best_successor(q, &v, roomy)))
 		return;
 	q->unfit.is_repeated = true;
 	q->unfit.until_ns = env->now_ns + UNFIT_NS;
-	warn("node '%s' is transferring leadership: writes keep waiting while it frees disk space", env->id);
+	warn("node '%s' is transferring leadership: writes keep waiting for its %s", env->id, lacks_disk ? "disk space" : "memory");
 }
 
-/* Each wait may be short, if a slow disk frees a small volume again and again. */
-void quorum_note_freeing(struct quorum *q, bool holds_writes)
+/* Each wait may be short, if a slow disk frees a small volume again and again, or a small budget allows few writes in flight. */
+void quorum_note_waiting(struct quorum *q, bool holds_writes, bool lacks_disk)
 {
 	const struct node_env *env = q->ctx.env;
-	uint64_t elapsed_ns = env->now_ns - q->freeing.noted_ns;
+	uint64_t elapsed_ns = env->now_ns - q->waiting.noted_ns;
 
-	if (!holds_writes && !q->freeing.holds_writes && !q->freeing.excess_ns)
+	if (!holds_writes && !q->waiting.holds_writes && !q->waiting.excess_ns)
 		return;
-	if (q->freeing.holds_writes)
-		q->freeing.excess_ns += MIN(elapsed_ns, env->options->election_max_ns);
+	if (q->waiting.holds_writes)
+		q->waiting.excess_ns += MIN(elapsed_ns, env->options->election_max_ns);
 	else
-		q->freeing.excess_ns -= MIN(q->freeing.excess_ns, elapsed_ns);
-	q->freeing.holds_writes = holds_writes;
-	q->freeing.noted_ns = env->now_ns;
-	if (q->freeing.excess_ns < FREEING_TIMEOUTS * env->options->election_max_ns)
+		q->waiting.excess_ns -= MIN(q->waiting.excess_ns, elapsed_ns);
+	q->waiting.holds_writes = holds_writes;
+	if (holds_writes)
+		q->waiting.lacks_disk = lacks_disk;
+	q->waiting.noted_ns = env->now_ns;
+	if (q->waiting.excess_ns < WAITING_TIMEOUTS * env->options->election_max_ns)
 		return;
-	q->freeing.excess_ns = 0;
-	hand_over_to_roomy_disk(q);
+	q->waiting.excess_ns = 0;
+	hand_over_to_roomy_quorum(q, q->waiting.lacks_disk);
 }
 
 void quorum_note_entries(struct quorum *q, size_t len)

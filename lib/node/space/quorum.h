@@ -26,8 +26,8 @@ int64_t quorum_peak_room(const struct quorum *);
 
 /* May start a transfer of the leadership, if this node lacks the room for the write. */
 void quorum_hand_over(struct quorum *, struct space_write);
-/* Call once per turn.  Starts a transfer if writes mostly wait for this node to free space, and a quorum has far more. */
-void quorum_note_freeing(struct quorum *, bool holds_writes);
+/* Call once per turn.  Starts a transfer if writes mostly wait for room on this node, and a quorum has far more. */
+void quorum_note_waiting(struct quorum *, bool holds_writes, bool lacks_disk);
 /* A message of this length has brought entries. */
 void quorum_note_entries(struct quorum *, size_t len);
 /* See space_is_unfit_to_lead. */

@@ -94,7 +94,8 @@ void space_turn(struct space *s)
 	quorum_update_if_due(s->quorum);
 	if (s->capacity.is_low || s->capacity.plenty <= 0)
 		quorum_hand_over(s->quorum, (struct space_write){ .grows = true });
-	quorum_note_freeing(s->quorum, admit_is_waiting_for_disk(s->admit));
+	quorum_note_waiting(s->quorum, admit_is_waiting(s->admit) || storage_is_backlogged(s->ctx.storage, 0),
+			    admit_is_waiting_for_disk(s->admit));
 	clients_update(s->clients);
 	followers_help_stalled(s->followers);
 	if (waited)
