@@ -91,10 +91,17 @@ static void *align_down(void *address, size_t alignment)
 	return (char *)address - (uintptr_t)address % alignment;
 }
 
+static void make_writable(void *start, size_t bytes)
+{
+	if (mprotect(start, bytes, PROT_READ | PROT_WRITE))
+		die_of_memory(bytes);
+}
+
+/* `ulimit -d` counts only writable memory, so it ignores the space for the alignment, and the slabs that are not in use yet. */
 static char *map_region(void)
 {
 	size_t bytes = 2 * (size_t)REGION_BYTES;
-	char *start = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	char *start = mmap(nullptr, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	char *region, *end;
 
 	if (start == MAP_FAILED)
@@ -138,6 +145,8 @@ static void add_region(struct pool *pool)
 
 	MUST_RESERVE(pool->regions.at, pool->regions.room, pool->regions.count + 1);
 	pool->regions.at[pool->regions.count++] = (struct pool_region){ .start = region };
+	if (is_huge || (!is_small && !unmaps_purged))
+		make_writable(region, REGION_BYTES);
 	if (is_small)
 		(void)madvise(region, REGION_BYTES, MADV_NOHUGEPAGE);
 	else if (is_huge)
@@ -218,6 +227,7 @@ static struct slab *take_unused(struct pool *pool)
 	if (!pool->vacant.count || (!pool->evacuating && pool->empty.first))
 		return take_empty(pool);
 	slab = pool->vacant.at[--pool->vacant.count];
+	make_writable(slab, POOL_SLAB_BYTES);
 	slab->resident_bytes = 0;
 	return slab;
 }
