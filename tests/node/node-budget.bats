@@ -388,15 +388,24 @@ budget() {
 	(($(kv get large | tr -cd x | wc -c) == 6000000))
 }
 
-@test "under ulimit -d 32768 and with 32 threads for libuv, a node refuses an import before its memory runs out" {
+# assert_import_is_refused KIB: under that ulimit -d.
+assert_import_is_refused() {
 	[ -z "${SAN:-}" ] || skip "the sanitizers map more than any resource limit allows"
 	awk 'BEGIN { for (i = 0; i < 10000; i++) printf "[\"k%d\",\"%2000s\"]\n", i, "" }' >pairs
-	UV_THREADPOOL_SIZE=32 netfault -n 1 --listen unix:s -- sh -c 'ulimit -d 32768; exec "$@"' sh "$NODE" --data n1 </dev/null 2>log 3>&- &
+	netfault -n 1 --listen unix:s -- sh -c "ulimit -d $1"'; exec "$@"' sh "$NODE" --data n1 </dev/null 2>log 3>&- &
 	# shellcheck disable=SC2034 # volumes_teardown stops it
 	network=$!
 	refuses_import() { command kv -t 1s import pairs 2>&1 | grep -q 'out of memory'; }
 	eventually refuses_import
 	kv get k0 >/dev/null
+}
+
+@test "under ulimit -d 32768 and with 32 threads for libuv, a node refuses an import before its memory runs out" {
+	UV_THREADPOOL_SIZE=32 assert_import_is_refused 32768
+}
+
+@test "under ulimit -d 16384, a node refuses an import before its memory runs out" {
+	assert_import_is_refused 16384
 }
 
 @test "kv shows a refusal for lack of memory although its last attempt cannot be sent" {

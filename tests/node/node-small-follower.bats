@@ -133,6 +133,29 @@ assert_stall_and_recovery() {
 	assert_reply 3000 .type change_ok
 }
 
+@test "a follower whose ulimit equals its budget stalls before values of medium size exhaust that limit" {
+	[[ -z ${SAN:-} ]] || skip "the sanitizers do not run under a ulimit"
+	begin 400000
+	for id in {2000..3300..100}; do
+		put_value "$id" n1 "k$id"
+	done
+	fault 4000 restart n3
+	send 5000 n3 '"type":"status"'
+	run_nodes 6s 1G 1G 12M
+	assert_reply 5000 .memory_low true
+}
+
+@test "a follower whose ulimit equals its budget stalls before small values exhaust that limit" {
+	[[ -z ${SAN:-} ]] || skip "the sanitizers do not run under a ulimit"
+	begin 30000
+	for id in {2000..2299}; do
+		put_value "$id" n1 "k$id"
+	done
+	send 3000 n3 '"type":"status"'
+	run_nodes 4s 1G 1G 12M
+	assert_reply 3000 .memory_low true
+}
+
 @test "a small learner stalls at a value, and joins when the key is deleted" {
 	begin 3000000
 	put_value 2000 n1

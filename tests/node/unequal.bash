@@ -23,13 +23,13 @@ fault() {
 	echo "{\"at\":\"${1}ms\",\"type\":\"$2\",\"node\":\"$3\"}" >>plan
 }
 
-# run_nodes UNTIL BUDGET...: runs one node per budget, which options may follow.  The node with the budget 8M also has a hard limit.
+# run_nodes UNTIL BUDGET...: runs one node per budget, which options may follow.  A node with 8M or 12M also has a hard limit of 12 MiB.
 # FIRST_RUN is a command that precedes each node.
 run_nodes() {
 	local nodes=() i=0 budget limit
 	for budget in "${@:2}"; do
 		limit=
-		[[ $budget != 8M* || -n ${SAN:-} ]] || limit='ulimit -d 12288;'
+		[[ ( $budget != 8M* && $budget != 12M* ) || -n ${SAN:-} ]] || limit='ulimit -d 12288;'
 		nodes+=(-n "n$((++i))=${FIRST_RUN:-} $limit exec $NODE --memory $budget")
 	done
 	touch plan

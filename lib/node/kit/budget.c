@@ -9,6 +9,15 @@ enum {
 	STATE_PER_RESERVE = 4,
 };
 
+struct memory_limit budget_granted(const struct node_options *options)
+{
+	struct memory_limit limit = memory_limit();
+
+	if (limit.counts_mappings && !options->lockstep)
+		limit.bytes -= earlier((uint64_t)BUDGET_WORKERS * HELPER_THREAD_STACK_BYTES, limit.bytes / 2);
+	return limit;
+}
+
 void budget_detect(struct node_options *options)
 {
 	struct memory_limit *limit = &options->memory;
@@ -17,11 +26,9 @@ void budget_detect(struct node_options *options)
 		headroom_open(true);
 	if (limit->bytes || options->lockstep)
 		return;
-	*limit = memory_limit();
+	*limit = budget_granted(options);
 	if (limit->bytes == UINT64_MAX)
 		limit->bytes = 0;
-	if (limit->counts_mappings)
-		limit->bytes -= earlier((uint64_t)BUDGET_WORKERS * HELPER_THREAD_STACK_BYTES, limit->bytes / 2);
 }
 
 /* The unused pages of buffers and slabs do not shrink with the budget, and a limit that counts mappings counts them too. */

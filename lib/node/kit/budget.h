@@ -48,6 +48,8 @@ static inline uint64_t budget_share(const struct node_options *options, enum bud
 	return bytes && bytes < most ? bytes : most;
 }
 
+/* The lowest limit of the system, less the workers' stacks if it counts them.  A run in lockstep has no workers. */
+struct memory_limit budget_granted(const struct node_options *);
 /* Sets the budget from the process' limits, unless --memory has set it.  A run in lockstep has only that option. */
 void budget_detect(struct node_options *);
 /* The most that the state may take, and the rest of the budget.  Both need a budget. */

@@ -26,29 +26,40 @@ enum {
 static const uint64_t COPIES_STAY_NS = 1000 * MS;      /* after their value is deleted */
 
 /* A tiny budget has no room for the program and the session of `kv import`.  They may use what the system grants beyond --memory. */
-static int64_t find_slack(const struct memory_limit *budget)
+static int64_t find_slack(uint64_t budget, uint64_t granted)
 {
-	uint64_t granted;
+	return (int64_t)MIN(granted - MIN(granted, budget), SLACK_BYTES_MAX);
+}
 
-	if (!budget->bytes || strcmp(budget->source, "--memory") != 0)
-		return 0;
-	granted = memory_limit().bytes;
-	return (int64_t)MIN(granted - MIN(granted, budget->bytes), SLACK_BYTES_MAX);
+/* The program's buffers do not shrink with the budget.  Under a small `ulimit`, the state has to leave room for them. */
+static void fit_into_mappings(struct memory_account *m, int64_t granted)
+{
+	int64_t ceiling = MAX(granted - PROGRAM_BYTES, granted / 4);
+
+	m->limit = MIN(m->limit, ceiling - MIN(2 * m->margin, ceiling / 8));
+	m->above_limit = MIN(m->above_limit, ceiling - m->limit);
 }
 
 struct memory_account memory_account_of(struct space_context ctx)
 {
 	const struct node_options *options = ctx.env->options;
-
-	return (struct memory_account){
+	struct memory_limit granted = options->memory;
+	struct memory_account m = {
 		.ctx = ctx, .limit = (int64_t)budget_state_limit(options), .reserve = (int64_t)budget_reserve(options),
+		.above_limit = (int64_t)budget_reserve(options) / 3,
 		.margin = (int64_t)MIN(MARGIN_BYTES, options->memory.bytes / MARGINS_PER_BUDGET),
 	};
+
+	if (granted.bytes && strcmp(granted.source, "--memory") == 0)
+		granted = budget_granted(options);
+	m.slack = find_slack(options->memory.bytes, granted.bytes);
+	if (granted.counts_mappings)
+		fit_into_mappings(&m, (int64_t)granted.bytes);
+	return m;
 }
 
 void memory_start(struct memory_account *m)
 {
-	m->slack = find_slack(&m->ctx.env->options->memory);
 	host_memory_start(&m->host, storage_last_index(m->ctx.storage));
 }
 
@@ -363,7 +374,7 @@ static int64_t follower_room(const struct memory_account *m)
 
 int64_t memory_below_ceiling(const struct memory_account *m)
 {
-	return has_budget(m) ? follower_room(m) + m->reserve / 3 : ROOM_UNLIMITED;
+	return has_budget(m) ? follower_room(m) + m->above_limit : ROOM_UNLIMITED;
 }
 
 /* A state that is above the budget still needs the deletes that its leader sends. */
@@ -385,7 +396,7 @@ bool memory_fits_snapshot(struct memory_account *m, uint64_t bytes, uint64_t lin
 	int64_t needed = (int64_t)kv_memory_of_snapshot(bytes, lines);
 	const struct kv *keys = apply_keys(m->ctx.apply);
 
-	if (!has_budget(m) || !keys || needed <= (int64_t)kv_memory(keys).state || needed <= room_without_keys(m) + m->reserve / 3)
+	if (!has_budget(m) || !keys || needed <= (int64_t)kv_memory(keys).state || needed <= room_without_keys(m) + m->above_limit)
 		return true;
 	m->per_offered_byte = (double)needed / (double)bytes;
 	return false;

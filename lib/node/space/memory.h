@@ -39,6 +39,7 @@ struct memory_account {
 	int64_t files;                  /* of --volatile */
 	int64_t below_limit;            /* the bytes up to the state's limit; negative above it */
 	int64_t limit, reserve;         /* the two parts of the budget */
+	int64_t above_limit;            /* from the state's limit to the ceiling */
 	int64_t margin;
 	int64_t slack;                  /* the memory that the system grants beyond the budget, up to a limit */
 	int64_t write_copies;           /* the number of copies that one write makes */
