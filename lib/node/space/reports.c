@@ -155,7 +155,8 @@ void reports_put(struct reports *r, const char *peer, struct buf *message)
 	}
 	if (!room.log && capacity_largest_snapshot(r->capacity) > 0)
 		buf_printf(message, ",\"snapshot_room\":%jd", (intmax_t)capacity_largest_snapshot(r->capacity));
-	if (p && p->dispensable && (is_due || !is_periodic(p)))
+	/* A peer that has just restarted needs the advice before it stores much. */
+	if (p && p->dispensable && (is_due || r->shows_shortage || message->len > RESEND_FREELY_BYTES))
 		buf_puts(message, ",\"dispensable\":true");
 	if (p && !p->dispensable && p->backlog)
 		buf_printf(message, ",\"backlog\":%ju", (uintmax_t)p->backlog);

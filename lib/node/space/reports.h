@@ -15,7 +15,7 @@
  * A node whose memory is too small for some request reports its room however much that is.  It adds `limits`, because a long
  * request needs many times its length.  So does a stalled node.  struct peer_limits has the fields.  While it has plenty of
  * room otherwise, it repeats the report only a few times per second, and when the epoch or its memory changes.  The leader
- * repeats `dispensable` to such a node equally seldom.  The receiver of either keeps the last one for a few such periods.
+ * repeats `dispensable` equally seldom, and in each long message.  The receiver of either keeps the last one for a few such periods.
  *
  * Invariants: a report counts for at most REPORT_TIMEOUTS election timeouts.  A node never reports negative room.
  */
