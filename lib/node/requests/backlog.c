@@ -33,7 +33,7 @@ struct episode {
 };
 
 struct backlog {
-	uint64_t epoch;
+	uint64_t epoch, epoch_ns;
 	struct part *part;              /* at a leader: those from `first` on may be uncommitted */
 	size_t first, count, room;
 
@@ -57,7 +57,7 @@ static void follow_epoch(struct requests *r)
 	struct backlog *b = r->backlog;
 
 	if (b->epoch != r->view->epoch)
-		*b = (struct backlog){ .epoch = r->view->epoch, .part = b->part, .room = b->room };
+		*b = (struct backlog){ .epoch = r->view->epoch, .epoch_ns = r->env->now_ns, .part = b->part, .room = b->room };
 }
 
 /* --- The leader's entries --- */
@@ -225,6 +225,16 @@ static void track_peak(struct requests *r)
 		b->peak[0] = later(b->peak[0], b->rate);
 }
 
+/* The successor of a slow leader sheds the writes that have queued meanwhile, or they would delay all later ones for long. */
+static uint64_t limit_ns(const struct requests *r)
+{
+	uint64_t timeout_ns = r->env->options->request_timeout_ns;
+
+	if (r->view->leads && r->view->has_slow_peers && r->env->now_ns - r->backlog->epoch_ns < timeout_ns)
+		return timeout_ns / 8;
+	return timeout_ns / 4 * 3;
+}
+
 static void sample(struct requests *r)
 {
 	struct backlog *b = r->backlog;
@@ -241,7 +251,7 @@ static void sample(struct requests *r)
 	b->sampled_ns = r->env->now_ns;
 	track_peak(r);
 	b->bytes += write_batch(r).bytes;
-	b->limit = later(link_bytes_in(later(b->rate, b->episode.mean_rate), r->env->options->request_timeout_ns / 4 * 3),
+	b->limit = later(link_bytes_in(later(b->rate, b->episode.mean_rate), limit_ns(r)),
 			 backlog_is_measured(r) && b->rate > 1 ? LIMIT_MIN : UNMEASURED_LIMIT);
 }
 

@@ -17,7 +17,7 @@ enum {
 
 /* Positions count the bytes that the link has delivered in total. */
 struct probed_link {
-	uint64_t sent;                  /* the position after the padding so far */
+	uint64_t first, sent;           /* the positions before and after the padding so far */
 	uint64_t round_trip_ns;         /* of the first piece; 0: it has not arrived */
 	uint64_t end_ns, goal;          /* a fast link reaches that position by that time; 0: not set yet */
 };
@@ -27,6 +27,7 @@ struct link_probe {
 	struct members members;
 	struct probed_link link[MEMBERS_MAX];   /* by position */
 	uint64_t voters, leader, silent, running, fast;  /* one bit per position; this node counts as fast */
+	uint64_t shortfall;             /* of the spared link to the leader, which the other links must make up for */
 	struct probe_result result;
 };
 
@@ -39,7 +40,7 @@ static void send_piece(struct requests *r, const char *peer, struct probed_link 
 {
 	struct buf *b = outbox_begin(r->outbox, peer, false);
 
-	len = earlier(len, r->env->options->line_max);
+	len = earlier(len, later(r->env->options->line_max, FIRST_PIECE_BYTES));
 	buf_puts(b, "\"type\":\"tick\",\"padding\":\"");
 	memset(buf_room(b, len), '.', len);
 	b->len += len;
@@ -62,7 +63,7 @@ void link_probe_start(struct requests *r, uint64_t rate)
 		p->fast |= (uint64_t)(m->voter && env_is_self(r->env, m->name)) << i;
 		if (!m->voter || env_is_self(r->env, m->name))
 			continue;
-		p->link[i].sent = delivered(r, m->name);
+		p->link[i].first = p->link[i].sent = delivered(r, m->name);
 		send_piece(r, m->name, &p->link[i], FIRST_PIECE_BYTES);
 		outbox_measure_link(r->outbox, m->name);
 	}
@@ -79,13 +80,13 @@ const struct probe_result *link_probe_result(const struct requests *r)
 	return &r->link_probe->result;
 }
 
-/* A link that is busy with forwarded requests shows its rate without padding. */
-static void fill_link(struct requests *r, const char *peer, struct probed_link *link, uint64_t remaining_ns)
+/* Pads up to the position that is due.  A link that is busy with forwarded requests shows its rate without padding. */
+static void fill_link(struct requests *r, const char *peer, struct probed_link *link, uint64_t due)
 {
 	uint64_t rate = r->link_probe->result.rate, queue_ns = strcmp(peer, r->view->leader) ? r->env->options->election_min_ns : QUEUE_NS;
 	size_t piece = earlier(later(link_bytes_in(rate, QUEUE_NS) / PIECES_PER_QUEUE, PIECE_BYTES_MIN), PIECE_BYTES_MAX);
 	uint64_t window = later(link_bytes_in(rate, link->round_trip_ns + queue_ns), 2 * piece);
-	uint64_t position = delivered(r, peer), end = earlier(position + window, link->goal - link_bytes_in(rate, remaining_ns));
+	uint64_t position = delivered(r, peer), end = earlier(position + window, due);
 
 	if (outbox_link_load(r->outbox, peer, LANE_FORWARDS).unsent)
 		return;
@@ -106,7 +107,20 @@ static bool others_may_suffice(const struct requests *r)
 /* A long round trip to the leader shows slow links with a queue.  Padding would delay its acknowledgments and lease renewals there. */
 static bool spares_leader(const struct requests *r, const struct probed_link *link)
 {
-	return link->round_trip_ns > r->env->options->election_min_ns / SHORT_TRIPS_PER_TIMEOUT && others_may_suffice(r);
+	uint64_t round_trip_ns = link->round_trip_ns ? link->round_trip_ns : r->env->now_ns - r->link_probe->started_ns;
+
+	return round_trip_ns > r->env->options->election_min_ns / SHORT_TRIPS_PER_TIMEOUT && others_may_suffice(r);
+}
+
+/* If all links share one uplink, the others must prove their rate beside this one.  This rate fits into a link like the leader's. */
+static void load_lightly(struct requests *r, const char *peer, struct probed_link *link)
+{
+	struct link_probe *p = r->link_probe;
+	uint64_t rate = p->result.rate / 4 * 3, elapsed_ns = r->env->now_ns - p->started_ns;
+	uint64_t expected = link->first + link_bytes_in(rate, elapsed_ns - link->round_trip_ns);
+
+	fill_link(r, peer, link, link->first + link_bytes_in(rate, elapsed_ns));
+	p->shortfall = expected - earlier(expected, delivered(r, peer));
 }
 
 /* Returns false once the link has proved fast or slow. */
@@ -116,23 +130,27 @@ static bool advance(struct requests *r, uint32_t i)
 	struct probed_link *link = &p->link[i];
 	const char *peer = p->members.member[i].name;
 	uint64_t now_ns = r->env->now_ns, period_ns = backlog_period_ns(r), position = delivered(r, peer), bit = UINT64_C(1) << i;
+	uint64_t goal, paced_ns;
 	bool awaits_replies = now_ns - p->started_ns <= r->env->options->election_max_ns;
 
-	if (!link->round_trip_ns && position < link->sent) {
+	if (!link->round_trip_ns && position >= link->first + FIRST_PIECE_BYTES)
+		link->round_trip_ns = later(now_ns - p->started_ns, 1);
+	if (!link->end_ns && p->leader & bit && spares_leader(r, link)) {
+		load_lightly(r, peer, link);
+		return p->running & ~bit;
+	}
+	if (!link->round_trip_ns) {
 		p->silent |= awaits_replies ? 0 : bit;
 		return awaits_replies;
 	}
-	if (!link->round_trip_ns)
-		link->round_trip_ns = later(now_ns - p->started_ns, 1);
 	if (!link->end_ns) {
-		if (p->leader & bit && spares_leader(r, link))
-			return p->running & ~bit;
 		link->end_ns = now_ns + period_ns;
 		link->goal = position + link_bytes_in(p->result.rate, period_ns);
 	}
 	if (now_ns > link->end_ns)
 		return false;
-	if (position >= link->goal) {
+	goal = link->goal + (p->leader & bit ? 0 : p->shortfall / (later((uint64_t)__builtin_popcountll(p->voters), 3) - 2));
+	if (position >= goal) {
 		p->fast |= bit;
 		members_add(&p->result.fast, wire_text_of(peer));
 		if (!(p->leader & bit))
@@ -140,7 +158,8 @@ static bool advance(struct requests *r, uint32_t i)
 		return false;
 	}
 	/* The padding leaves a third faster than the rate.  A burst would silence this node's replies on a slow link. */
-	fill_link(r, peer, link, period_ns - earlier(period_ns, (period_ns - (link->end_ns - now_ns)) / 3 * 4));
+	paced_ns = earlier((period_ns - (link->end_ns - now_ns)) / 3 * 4, period_ns);
+	fill_link(r, peer, link, goal - link_bytes_in(p->result.rate, period_ns - paced_ns));
 	return true;
 }
 

@@ -8,7 +8,7 @@
  *
  * Invariants:
  * - The padding in flight is what that rate delivers in a round trip and the shortest election timeout, or 30 ms to the leader.
- * - A congested leader gets padding only if no quorum is possible without it.
+ * - The link to a congested leader gets less padding, and counts as fast only if no quorum is possible without it.
  * - A probe ends within a period and an election timeout.  It does not wait for the link to the leader if a quorum is fast.
  */
 #ifndef NODE_REQUESTS_LINK_PROBE_H

@@ -279,6 +279,16 @@ static bool cause_persists(const struct requests *r)
 	return backlog_is_overloaded(r) && backlog_mean_rate(r) <= v->rate / 8 * 7;
 }
 
+/* Congested links delay the request and the results.  So without a successor, the leader waits for another period. */
+static bool survey_is_over(const struct requests *r)
+{
+	const struct survey *v = &r->slow_leader->survey;
+
+	if (!v->awaited || r->env->now_ns >= v->end_ns + backlog_period_ns(r))
+		return true;
+	return r->env->now_ns >= v->end_ns && best_successor(r) != MEMBERS_MAX;
+}
+
 static void finish_survey(struct requests *r)
 {
 	struct slow_leader *s = r->slow_leader;
@@ -326,7 +336,7 @@ static void poll(struct requests *r)
 	if (must_abandon_backlog(r)) {
 		consensus_resign(r->consensus);
 	} else if (s->survey.end_ns) {
-		if (!s->survey.awaited || now_ns >= s->survey.end_ns)
+		if (survey_is_over(r))
 			finish_survey(r);
 	} else if (now_ns >= s->next_survey_ns && !view_hands_over(r->view)) {
 		if (now_ns - s->next_survey_ns > later(s->pause_ns, backlog_period_ns(r)))
