@@ -4,7 +4,7 @@
 
 #include <pthread.h>
 
-enum { HELPER_THREAD_STACK_BYTES = 1 << 20 };
+enum { HELPER_THREAD_STACK_BYTES = 512 << 10 };
 
 /* Returns 0, or an errno. */
 int helper_thread_start(pthread_t *, void *(*run)(void *), void *argument);

@@ -6,6 +6,7 @@
 
 enum {
 	BASE_BYTES = 16 << 20,          /* the program, its stacks, and the buffers that it keeps */
+	WORKER_BYTES = 2 * HELPER_THREAD_STACK_BYTES,   /* its stack, and the buffers that fill while it runs */
 	STATE_PER_RESERVE = 4,
 };
 
@@ -14,7 +15,7 @@ struct memory_limit budget_granted(const struct node_options *options)
 	struct memory_limit limit = memory_limit();
 
 	if (limit.counts_mappings && !options->lockstep)
-		limit.bytes -= earlier((uint64_t)BUDGET_WORKERS * HELPER_THREAD_STACK_BYTES, limit.bytes / 2);
+		limit.bytes -= earlier((uint64_t)BUDGET_WORKERS * WORKER_BYTES, limit.bytes / 2);
 	return limit;
 }
 

@@ -141,8 +141,8 @@ void admit_note_dropped(struct admit *a, size_t len)
 	if (a->ctx.env->now_ns < a->warn_ns)
 		return;
 	a->warn_ns = a->ctx.env->now_ns + 2 * REFUSAL_SHOWN_NS;
-	warn("node '%s' is low on memory: its budget is %ju MiB, set by %s; it has dropped a register's value of %zu bytes; "
-	     "make that value smaller or raise the limit", a->ctx.env->id, (uintmax_t)whole_mib(budget->bytes),
+	warn("node '%s' is low on memory: its budget is %ju MiB, set by %s; it has dropped a peer's message of %zu bytes; "
+	     "make the large values smaller or raise the limit", a->ctx.env->id, (uintmax_t)whole_mib(budget->bytes),
 	     budget->bytes ? budget->source : "no limit", len);
 }
 
