@@ -49,7 +49,8 @@ refuses_and_admits() {
 		[ ! "$(find n3 -name '*snapshot*')" ] || fail 'n3 got a snapshot'
 		: >n3.input
 		sleep 3
-		[ "$(types n3 | sort | uniq -c | xargs)" = '6 status' ] || fail "$(types n3 | sort | uniq -c)"
+		# Each peer asks in its first turn after a second has passed.
+		[[ "$(types n3 | sort | uniq -c | xargs)" = [456]' status' ]] || fail "$(types n3 | sort | uniq -c)"
 		kv put a 2
 		kv health >health 2>&1 && fail 'the cluster is healthy'
 		grep 'n3 runs a release that is too old' health

@@ -14,7 +14,7 @@ enum {
 	ENVELOPE_BYTES = 32,            /* about what a message adds to each of its entries */
 	PART_BYTES = 4096,
 	PEAK_PERIODS = 4,
-	DELAYED_POLLS_MIN = 8, DELAYED_POLLS_MAX = 16,
+	DELAY_SCORE_MIN = 16, DELAY_SCORE_MAX = 26,
 	SHORT_BYTES = 1024,
 };
 
@@ -27,7 +27,7 @@ struct episode {
 	uint64_t first_ns, last_ns;     /* of its congested samples; 0: there is no episode */
 	uint64_t mean_rate;             /* over about a request timeout, so that a brief stall causes no refusal */
 	uint64_t admitted, refused;     /* bytes; the first includes the backlog at its start */
-	unsigned delayed_polls;         /* rises with each poll that finds a long delay, and falls with any other */
+	unsigned delay_score;           /* rises by 2 with each poll that finds a long delay, and falls by 1 with any other */
 	uint64_t largest;               /* of its writes */
 	uint64_t remains, remains_ns;   /* the backlog at some time after that write has left it; 0: it has not */
 };
@@ -40,6 +40,7 @@ struct backlog {
 	/* These describe the last sample.  The first two include the writes that were admitted since. */
 	uint64_t bytes, largest;
 	uint64_t rate, limit;
+	uint64_t throughput;            /* the rate with the idle time */
 	uint64_t sampled_ns;
 	bool is_fresh;                  /* a write of this turn has caused it */
 	bool is_saturated, is_lossy, is_holding;
@@ -114,7 +115,7 @@ static bool sample_followers(struct requests *r)
 	struct backlog *b = r->backlog;
 	struct standing standing;
 
-	b->rate = outbox_highest_rate(r->outbox);
+	b->rate = b->throughput = outbox_highest_rate(r->outbox);
 	if (!outbox_lane_waits(r->outbox, LANE_ENTRIES))
 		return false;
 	consensus_standing(r->consensus, &standing);
@@ -152,6 +153,7 @@ static bool sample_leader(struct requests *r)
 	struct flow_load load = outbox_link_load(r->outbox, r->view->leader, LANE_FORWARDS);
 	struct backlog *b = r->backlog;
 
+	b->throughput = load.rate;
 	b->rate = later(load.rate, load.capacity);
 	b->is_saturated = load.capacity;
 	b->is_lossy |= load.is_lossy;
@@ -368,7 +370,7 @@ bool backlog_is_overloaded(const struct requests *r)
 {
 	const struct episode *e = &r->backlog->episode;
 
-	return e->last_ns - e->first_ns >= backlog_period_ns(r) && e->delayed_polls >= DELAYED_POLLS_MIN &&
+	return e->last_ns - e->first_ns >= backlog_period_ns(r) && e->delay_score >= DELAY_SCORE_MIN &&
 	       has_lasting_cause(r->backlog);
 }
 
@@ -419,15 +421,15 @@ static void turn(struct requests *r)
 static void poll(struct requests *r)
 {
 	uint64_t held_bytes = r->view->leads ? r->queue[WAIT_CLASS_unrouted]->bytes.len : 0;
-	uint64_t delay_ns = earlier(2 * r->env->options->election_max_ns, r->env->options->request_timeout_ns / 4);
+	uint64_t delay_ns = earlier(r->env->options->election_max_ns / 2 * 3, r->env->options->request_timeout_ns / 4);
 	struct backlog *b = r->backlog;
-	unsigned *polls = &b->episode.delayed_polls;
+	unsigned *score = &b->episode.delay_score;
 
 	sample(r);
-	if (b->is_saturated && b->bytes + held_bytes >= link_bytes_in(b->rate, delay_ns))
-		*polls += *polls < DELAYED_POLLS_MAX;
+	if (b->is_saturated && b->bytes + held_bytes >= link_bytes_in(earlier(b->rate, b->throughput), delay_ns))
+		*score = (unsigned)earlier(*score + 2, DELAY_SCORE_MAX);
 	else
-		*polls -= *polls > 0;
+		*score -= *score > 0;
 }
 
 const struct wait_class backlog_class = { .open = open_class, .close = close_class, .turn = turn, .poll = poll };

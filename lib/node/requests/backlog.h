@@ -41,7 +41,7 @@ bool backlog_is_lossy(const struct requests *);
 uint64_t backlog_mean_rate(const struct requests *);
 /* True if the episode has lasted a period, and the links were congested for most of the last second. */
 bool backlog_is_measured(const struct requests *);
-/* True if, for most of the last second or two, the backlog has delayed a write by two election timeouts, or a quarter of a request timeout. */
+/* True if, for a second or more, the backlog has often delayed a write by 1.5 election timeouts, or a quarter of a request timeout. */
 bool backlog_is_overloaded(const struct requests *);
 /* True if the backlog needs more than a request timeout. */
 bool backlog_outlasts_timeout(const struct requests *);

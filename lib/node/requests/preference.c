@@ -2,6 +2,7 @@
 #include "lib/node/requests/preference.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/requests/backlog.h"
 #include "lib/node/requests/readiness.h"
 
 #include <stdio.h>
@@ -296,7 +297,8 @@ static void transfer_to_best_candidate(struct requests *r)
 			best_due_ns = due_ns;
 		}
 	}
-	if (best_due_ns > r->env->now_ns)
+	/* The queues of overloaded links would delay the election.  A survey prefers the candidate if its links are faster. */
+	if (best_due_ns > r->env->now_ns || backlog_is_overloaded(r))
 		return;
 	/* note_leader counts a refusal as a failure, as for a Paxos node that is not a proposer. */
 	expect_leader(r->preference, best->name);
