@@ -98,6 +98,15 @@ static void probe_if_due(struct requests *r, enum purpose purpose, uint64_t rate
 	probe(r, purpose, rate);
 }
 
+/* On a shared uplink, the padding would delay the successor's requests for votes. */
+static void await_election(struct requests *r)
+{
+	struct follower_links *f = r->follower_links;
+
+	link_probe_stop(r);
+	f->next_probe_ns = later(f->next_probe_ns, r->env->now_ns + backlog_period_ns(r));
+}
+
 static bool may_succeed(struct requests *r)
 {
 	uint64_t gave_way_ns = r->follower_links->gave_way_ns;
@@ -199,6 +208,8 @@ static void put_links(struct requests *r, const char *dest, struct buf *message)
 	if (has_result)
 		put_result(r, message);
 	slow_leader_put_survey(r, dest, message);
+	if (r->view->draining)
+		buf_puts(message, ",\"draining\":true");
 	if (is_slow)
 		buf_puts(message, ",\"slow\":true");
 	if (message->len == fields) {
@@ -211,22 +222,26 @@ static void put_links(struct requests *r, const char *dest, struct buf *message)
 
 void requests_put_links(struct requests *r, const char *dest, struct buf *message)
 {
-	if (r->follower_links->purpose || r->view->gave_way_ns || slow_leader_surveys(r))
+	if (r->follower_links->purpose || r->view->gave_way_ns || r->view->draining || slow_leader_surveys(r))
 		put_links(r, dest, message);
 }
 
 [[gnu::noinline]]
 static void read_links(struct requests *r, const struct wire_line *line, const struct wire_value *links)
 {
-	enum { SLOW, SURVEY, RATE, FAST, ROUND_TRIP, FIELDS };
+	enum { SLOW, DRAINING, SURVEY, RATE, FAST, ROUND_TRIP, FIELDS };
 	struct wire_value field[FIELDS] = {};
 	struct reported_result result = { .fast = &field[FAST] };
 
 	if (line->in_reply_to.kind || !consensus_is_same_cluster(r->consensus, line))
 		return;
 	if (links->kind == WIRE_OTHER && *links->json.p == '{')
-		wire_body(WIRE_NAMES("slow", "survey", "rate", "fast", "round_trip_ms"), links->json, field);
+		wire_body(WIRE_NAMES("slow", "draining", "survey", "rate", "fast", "round_trip_ms"), links->json, field);
 	consensus_note_slow(r->consensus, line->src, wire_true(&field[SLOW]));
+	if (wire_true(&field[DRAINING]) && wire_text_is(line->src, r->view->leader)) {
+		await_election(r);
+		return;
+	}
 	if (!wire_u64(&field[RATE], &result.rate) || (field[SURVEY].kind && !wire_u64(&field[SURVEY], &result.survey)))
 		return;
 	if (!wire_u64(&field[ROUND_TRIP], &result.round_trip_ms))

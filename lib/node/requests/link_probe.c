@@ -70,6 +70,11 @@ void link_probe_start(struct requests *r, uint64_t rate)
 	p->running = p->voters & ~p->fast;
 }
 
+void link_probe_stop(struct requests *r)
+{
+	r->link_probe->running = 0;
+}
+
 bool link_probe_is_running(const struct requests *r)
 {
 	return r->link_probe->running;

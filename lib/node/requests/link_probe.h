@@ -18,6 +18,8 @@
 
 /* Replaces the running probe and the last result.  The rate is in bytes per second. */
 void link_probe_start(struct requests *, uint64_t rate);
+/* Ends the running probe without a result. */
+void link_probe_stop(struct requests *);
 bool link_probe_is_running(const struct requests *);
 
 struct probe_result {

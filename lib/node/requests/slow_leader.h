@@ -16,9 +16,10 @@
  *     {"survey":3,"rate":166000}                      from the leader; the rate is in bytes per second
  *     {"survey":3,"rate":166000,"fast":["n1"],        the result, from a follower; a complaint has no survey
  *      "round_trip_ms":2}
+ *     {"draining":true}                               from a leader that drains its backlog; the probes stop
  *     {"slow":true}                                   from a slow node, beside any of the others
  *
- * Invariant: while no link is overloaded, this module adds nothing to a message and starts no transfer.
+ * Invariant: while no link is overloaded and no leader drains, this module adds nothing to a message and starts no transfer.
  */
 #ifndef NODE_REQUESTS_SLOW_LEADER_H
 #define NODE_REQUESTS_SLOW_LEADER_H

@@ -149,15 +149,32 @@ static bool transfer_is_pending(void)
 
 /* --- The load --- */
 
+/* A node without memory may win and hand over again without ever serving.  Returns the last leader before the present one. */
+static const struct node *judge_brief_reign(const struct node *previous, uint64_t since_ns)
+{
+	EACH_NODE(n, world.first) {
+		if (n == previous || n == leader || n->led_ns <= since_ns)
+			continue;
+		unequal_judge_election(previous, n, transfer_is_pending() && n == transfer.target);
+		return n;
+	}
+	return previous;
+}
+
 static void advance(void)
 {
+	static uint64_t served_ns;
 	const struct node *previous = leader;
 
+	if (leader->report.leads)
+		served_ns = world.now_ns;
 	unequal_note_leader(leader);
 	clients_send();
 	run_for(LOOK_NS);
-	if (find_new_leader())
+	if (find_new_leader()) {
+		previous = judge_brief_reign(previous, served_ns);
 		unequal_judge_election(previous, leader, transfer_is_pending() && leader == transfer.target);
+	}
 	follow_transfer();
 }
 
