@@ -82,7 +82,7 @@ COMMON_MODULES := lib/base $(wildcard lib/core/kit/*.c)
 
 # The other modules of lib that each tool uses: directories with their subdirectories, or single files.
 REQUEST_MODULES    = format/operation_table.c format/request_table.c
-NODE_MODULES       = node core/flow core/kit/consensus format/log format/redis_value.c $(REQUEST_MODULES)
+NODE_MODULES       = node loop core/flow core/kit/consensus format/log format/redis_value.c $(REQUEST_MODULES)
 hashring_MODULES   = core/ring $(REQUEST_MODULES)
 kv_MODULES         = client core/fault format/log format/operation_table.c format/plan
 kv-redis_MODULES   = $(patsubst %,client/%.c,bytes client client_reply link race request servers unicast) core/ring/sha1.c \
@@ -90,7 +90,7 @@ kv-redis_MODULES   = $(patsubst %,client/%.c,bytes client client_reply link race
 kvload_MODULES     = client/exits.c client/link.c client/race.c core/fault format/bands.c format/plan format/trace
 lincheck_MODULES   = core/kit/search core/lin core/stream format/names.c
 netfault_MODULES   = core/fault core/stream format/bands.c format/inodes.c format/log/presence.c format/names.c format/plan \
-	format/trace format/unsynced $(REQUEST_MODULES)
+	format/trace format/unsynced loop $(REQUEST_MODULES)
 paxos-node_MODULES = $(NODE_MODULES) core/paxos
 raft-node_MODULES  = $(NODE_MODULES) core/raft
 simtime_MODULES    = format/inodes.c format/unsynced

@@ -120,7 +120,7 @@ assert_stall_and_recovery() {
 	assert_reply 2500 .type error
 	assert_reply 9000 .value 2000000
 	assert_reply 9500 '[.memory_low, .counters.bytes_in < 7000000]' '[true,true]'
-	grep -q "'n3' is low on memory: .* it has dropped a register's value" log
+	grep -q "'n3' is low on memory: .* it has dropped a peer's message" log
 }
 
 @test "a proposer refuses a register's value that no quorum could store, and the register stays usable" {

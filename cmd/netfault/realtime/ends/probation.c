@@ -2,7 +2,7 @@
 #include "cmd/netfault/realtime/ends/probation.h"
 #include "cmd/netfault/kit/message.h"
 #include "cmd/netfault/realtime/ends/accepted.h"
-#include "lib/base/os/thread_pool.h"
+#include "lib/loop/thread_pool.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* The part of libuv that a node uses, in virtual time. Work for other threads runs here, after a drawn delay. */
-#include "lib/base/os/thread_pool.h"
+#include "lib/loop/thread_pool.h"
 #include "tests/node/search/virtual/virtual.h"
 
 #include <assert.h>

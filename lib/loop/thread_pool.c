@@ -1,5 +1,5 @@
 /* thread_pool: see thread_pool.h. */
-#include "lib/base/os/thread_pool.h"
+#include "lib/loop/thread_pool.h"
 #include "lib/base/err.h"
 #include "lib/base/os/thread.h"
 
