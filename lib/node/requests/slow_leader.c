@@ -32,6 +32,7 @@ struct survey {
 	uint64_t end_ns;                /* 0: none is running */
 	struct members members;
 	uint64_t voters, self, asked, awaited;
+	uint64_t required;              /* a successor needs fast links to all of these */
 	uint64_t fast[MEMBERS_MAX];     /* by position: the follower itself and the voters behind its fast links, or 0 */
 	uint64_t round_trip_ms[MEMBERS_MAX];
 };
@@ -46,12 +47,12 @@ struct slow_leader {
 	double input_share;             /* a moving average of the heartbeats at which this node had unread input */
 };
 
-uint64_t slow_leader_faster_rate(const struct requests *r, uint64_t rate, bool is_first)
+uint64_t slow_leader_faster_rate(const struct requests *r, uint64_t rate, bool is_wide)
 {
 	rate += HEARTBEAT_BYTES * UINT64_C(1'000'000'000) / r->env->options->heartbeat_ns;
 	if (backlog_is_lossy(r))
 		return 2 * rate;
-	return rate + rate / (is_first ? 2 : 6);
+	return rate + rate / (is_wide ? 2 : 6);
 }
 
 uint64_t slow_leader_next_pause_ns(const struct requests *r, uint64_t pause_ns)
@@ -126,6 +127,12 @@ static bool has_complaint(const struct requests *r)
 	return s->complaint.received_ns && r->env->now_ns - s->complaint.received_ns < 2 * backlog_period_ns(r);
 }
 
+/* After the prompt surveys, two with the narrow margin alternate with two with the wide one. */
+static bool has_narrow_margin(const struct slow_leader *s)
+{
+	return s->fruitless >= PROMPT_SURVEYS && (s->fruitless - PROMPT_SURVEYS) % 4 < 2;
+}
+
 /* Returns the rate that a successor must reach, or 0 if there is no reason for one. */
 static uint64_t wanted_rate(const struct requests *r)
 {
@@ -134,7 +141,7 @@ static uint64_t wanted_rate(const struct requests *r)
 	if (r->slow_leader->input_share > 0.5)
 		return 0;
 	if (backlog_is_overloaded(r))
-		rate = slow_leader_faster_rate(r, backlog_rate(r), r->slow_leader->fruitless < PROMPT_SURVEYS);
+		rate = slow_leader_faster_rate(r, backlog_rate(r), !has_narrow_margin(r->slow_leader));
 	else if (has_complaint(r))
 		rate = later(r->slow_leader->complaint.rate, backlog_rate(r));
 	/* A leader that is slower than its own probe has shown cannot trust the others' probes, unless they are much faster. */
@@ -167,6 +174,9 @@ static void start_survey(struct requests *r, uint64_t rate)
 		v->self |= (uint64_t)env_is_self(r->env, v->members.member[i].name) << i;
 		v->asked |= (uint64_t)consensus_voter_replies(r->consensus, &standing, i) << i;
 	}
+	/* The links of one uplink share it unevenly, so some of them can exceed a narrow margin by chance. */
+	if (v->is_for_own_links && has_narrow_margin(r->slow_leader))
+		v->required = v->asked;
 	if (v->is_for_own_links && r->slow_leader->fruitless)
 		v->asked = half_of(v->asked, v->number);
 	v->awaited = v->asked;
@@ -196,7 +206,7 @@ static bool serves_better(const struct requests *r, uint32_t position)
 	const struct member *follower = members_find(&v->members, s->complaint.follower);
 	uint32_t complainant;
 
-	if (!consensus_can_commit(r->consensus, v->fast[position] & v->voters, v->voters))
+	if (!consensus_can_commit(r->consensus, v->fast[position] & v->voters, v->voters) || v->required & ~v->fast[position])
 		return false;
 	if (v->is_for_own_links || !follower)
 		return v->is_for_own_links;

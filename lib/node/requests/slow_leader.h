@@ -27,11 +27,11 @@
 #include "lib/node/requests/wait_class.h"
 
 /*
- * The rate that another node's links must carry, in order to be clearly faster than links of this rate.  The first probe of an overload
- * asks for half as much again, because the rate is still uncertain.  Later ones ask for a sixth more.  The rate of lossy links
+ * The rate that another node's links must carry, in order to be clearly faster than links of this rate.  The wide margin is a half, and
+ * suits a rate that is still uncertain.  The narrow one is a sixth.  The rate of lossy links
  * varies so much that each probe asks for twice that rate.
  */
-uint64_t slow_leader_faster_rate(const struct requests *, uint64_t rate, bool is_first);
+uint64_t slow_leader_faster_rate(const struct requests *, uint64_t rate, bool is_wide);
 /* The pause after a fruitless survey or probe.  Pass the previous pause, or 0 for the first. */
 uint64_t slow_leader_next_pause_ns(const struct requests *, uint64_t pause_ns);
 /* The link to this follower cannot carry the replies to its clients.  That counts as its complaint. */

@@ -4,7 +4,7 @@
 
 SEARCH         = $(BUILD)/search
 SEARCH_TOOLS   = raft-node paxos-node kv netfault
-SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base client core/flow core/kit core/paxos core/raft format/log node) \
+SEARCH_SOURCES = $(filter $(patsubst %,lib/%/%,base client core/flow core/kit core/paxos core/raft format/log loop node) \
 	lib/format/redis_value.c $(REQUEST_MODULES:%=lib/%) $(patsubst %,cmd/%/%,kv paxos-node raft-node),$(SOURCES))
 SEARCH_OBJECTS = $(SEARCH_SOURCES:%.c=$(SEARCH)/%.o)
 SEARCH_CC      = $(CC) $(ALL_CFLAGS) -DFAULTLINE_KNOBS -MMD -MP -c -o $@
