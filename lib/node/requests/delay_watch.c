@@ -12,12 +12,16 @@
 
 static const uint64_t PAUSE_NS = 10'000'000;
 
-enum { DELAYS_PER_TIMEOUT = 4 };
+enum {
+	DELAYS_PER_TIMEOUT = 4,
+	LATER_BYTES_MIN = 1024,         /* with fewer behind it, a write is not delayed by the load */
+};
 
 struct delay_watch {
 	uint64_t epoch;
 	bool leads;
 	uint64_t mark, marked_ns;       /* the write is complete once this position is; 0: there is none */
+	uint64_t log_bytes;             /* storage_total_bytes at that time */
 	uint64_t pause_end_ns;          /* the next write is followed from then on */
 	uint64_t least_ns;              /* the shortest wait in this epoch */
 };
@@ -42,7 +46,10 @@ static void watch(struct requests *r)
 	if (w->epoch != r->view->epoch || w->leads != r->view->leads)
 		*w = (struct delay_watch){ .epoch = r->view->epoch, .leads = r->view->leads, .least_ns = r->env->options->election_min_ns };
 	if (complete < w->mark) {
-		if (now_ns - w->marked_ns > w->least_ns + r->env->options->election_min_ns / DELAYS_PER_TIMEOUT)
+		uint64_t later_bytes = r->view->leads ? storage_total_bytes(r->storage) - w->log_bytes : forwarded->bytes.len;
+
+		if (later_bytes >= LATER_BYTES_MIN &&
+		    now_ns - w->marked_ns > w->least_ns + r->env->options->election_min_ns / DELAYS_PER_TIMEOUT)
 			outbox_measure_idle_links(r->outbox);
 		return;
 	}
@@ -56,6 +63,7 @@ static void watch(struct requests *r)
 	if (w->mark <= complete)
 		w->mark = 0;
 	w->marked_ns = now_ns;
+	w->log_bytes = storage_total_bytes(r->storage);
 }
 
 static void turn(struct requests *r)

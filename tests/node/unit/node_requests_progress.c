@@ -7,7 +7,6 @@
 static void fragment_arrives(enum lane lane, int seq)
 {
 	struct link_news news;
-	json_t *sent;
 
 	pass_time(TIMEOUT_NS / 2);
 	outbox_receive(node.outbox, line_from("n2",
@@ -15,11 +14,7 @@ static void fragment_arrives(enum lane lane, int seq)
 	assert_int_equal(news.arrived, 1U << lane);
 	assert_false(outbox_next_delivery(node.outbox, TEXT("n2"), &(struct flow_delivery){}));
 	settle();
-	/* A delayed write makes the node probe its link. */
-	do
-		sent = next_sent("n2");
-	while (sent && !strcmp(json_string_value(json_object_get(sent, "type")), "fragment"));
-	assert_matches(sent, json_text("{'type':'fragment_ok'}"));
+	expect_sent("n2", "{'type':'fragment_ok'}");
 }
 
 static void report_pending(const json_t *forward, const char *ranges)
