@@ -48,6 +48,17 @@ rejoins() {
 }
 
 # bats test_tags=long
+@test "a damaged node on a full volume deletes no link to a segment, because that frees nothing" {
+	stop_and_damage
+	: >"$data/disk-reserve"
+	mkdir elsewhere && mv "$data"/*.log elsewhere && ln -s "$PWD"/elsewhere/* "$data"
+	fill_quietly n3
+	kv net restart n3
+	eventually grep -q 'No space left on device' log
+	assert [ -f "$data/00000001.log" ]
+}
+
+# bats test_tags=long
 @test "a running node without room for a snapshot reports its pending repair, and rejoins after a restart" {
 	kv net pause n3
 	flip "$data/00000001.log" precious

@@ -188,9 +188,10 @@ struct aside_place aside_locate(const char *path)
 
 /* --- Making room --- */
 
+/* Deleting a symbolic link does not free the blocks of its target. */
 static int add_size(struct visit *v, const char *name)
 {
-	int64_t size = folder_size(v->folder, name);
+	int64_t size = is_symbolic_link(v->folder->fd, name) ? 0 : folder_size(v->folder, name);
 
 	*(uint64_t *)v->ctx += size > 0 ? (uint64_t)size : 0;
 	return 0;
@@ -209,7 +210,9 @@ static int find_least_useful(struct visit *v, const char *name)
 	char *least = v->ctx;
 	int order = !!store_segment_number(name) - !!store_segment_number(least);
 
-	if (strcmp(name, STORE_MANIFEST_NAME) != 0 && (!*least || (order ? order : strcmp(name, least)) < 0))
+	if (!strcmp(name, STORE_MANIFEST_NAME) || is_symbolic_link(v->folder->fd, name))
+		return 0;
+	if (!*least || (order ? order : strcmp(name, least)) < 0)
 		snprintf(least, FOLDER_NAME_BYTES_MAX, "%s", name);
 	return 0;
 }
@@ -282,11 +285,29 @@ static int begin_move(struct folder *f, char name[static FOLDER_NAME_BYTES_MAX],
 	return STORE_ESYSTEM;
 }
 
+/* A relative link needs another text in the subdirectory.  A crash may leave both links, and the move is then repeated. */
+static int move_link(const struct folder *from, const struct folder *to, const char *name)
+{
+	char target[sizeof("../") + PATH_MAX] = "../", *text = target + strlen(target);
+
+	if (readlinkat(from->fd, name, text, PATH_MAX) < 0)
+		return -1;
+	if (*text == '/')
+		return renameat(from->fd, name, to->fd, name);
+	if (is_symbolic_link(to->fd, name) && unlinkat(to->fd, name, 0))
+		return -1;
+	if (symlinkat(target, to->fd, name) || folder_flush_names(to))
+		return -1;
+	return unlinkat(from->fd, name, 0);
+}
+
 /* Moving a directory needs the permission to write to it, but renaming it in place does not. */
 static int move_file(struct visit *v, const char *name)
 {
 	const struct folder *to = v->ctx;
 
+	if (is_symbolic_link(v->folder->fd, name))
+		return move_link(v->folder, to, name) ? folder_fail(v->folder, "move", name, v->report) : 0;
 	if (!renameat(v->folder->fd, name, to->fd, name))
 		return 0;
 	if (is_irregular_file(v->folder->fd, name) && !folder_remove(v->folder, name))

@@ -19,6 +19,16 @@ bool is_irregular_file(int directory, const char *path)
 	return is_irregular;
 }
 
+bool is_symbolic_link(int directory, const char *path)
+{
+	int saved = errno;
+	struct stat st;
+	bool is_link = !fstatat(directory, path, &st, AT_SYMLINK_NOFOLLOW) && S_ISLNK(st.st_mode);
+
+	errno = saved;
+	return is_link;
+}
+
 /* O_NONBLOCK has no effect on the reads and writes of a regular file. */
 static int open_with_retry(int directory, const char *path, int flags)
 {

@@ -16,6 +16,8 @@ enum { REGULAR_EIRREGULAR = EMEDIUMTYPE };
 int regular_open(int directory, const char *path, int flags);
 /* True if the path leads to an irregular file.  Keeps errno. */
 bool is_irregular_file(int directory, const char *path);
+/* True if the path itself is a symbolic link.  Keeps errno. */
+bool is_symbolic_link(int directory, const char *path);
 /* As strerror, also for REGULAR_EIRREGULAR. */
 const char *regular_strerror(int error);
 

@@ -43,7 +43,7 @@ static uint64_t reserve_size(const struct store *s)
 {
 	struct stat st;
 
-	return fstatat(s->folder.fd, reserve_name, &st, 0) || !S_ISREG(st.st_mode) ? 0 : (uint64_t)st.st_size;
+	return fstatat(s->folder.fd, reserve_name, &st, AT_SYMLINK_NOFOLLOW) || !S_ISREG(st.st_mode) ? 0 : (uint64_t)st.st_size;
 }
 
 void store_measure(struct store *s, struct store_space *space)
@@ -115,6 +115,9 @@ void store_reserve_grow(struct store *s, uint64_t bytes)
 	if (!getrlimit(RLIMIT_FSIZE, &limit) && limit.rlim_cur < bytes)
 		bytes = limit.rlim_cur;
 	pthread_mutex_lock(&s->reserve_lock);
+	/* The target of a link may be on another volume, or be the user's. */
+	if (bytes && is_symbolic_link(s->folder.fd, reserve_name))
+		(void)!folder_keep_foreign(&s->folder, reserve_name, "is a symbolic link");
 	fd = bytes ? folder_open(&s->folder, reserve_name, O_RDWR | O_CREAT | O_NOFOLLOW) : -1;
 	if (!bytes || (fd >= 0 && allocate(s, fd, bytes)))
 		atomic_store(&s->denied, false);

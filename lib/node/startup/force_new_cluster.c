@@ -79,18 +79,29 @@ static void remove_files(const char *dir)
 		cannot("read", dir);
 }
 
+/* Follows a symbolic link.  The node has loaded its files, so a link that leads nowhere is not one that it needs. */
+static bool is_regular_file(int dir, const char *name)
+{
+	struct stat st;
+
+	if (!fstatat(dir, name, &st, 0))
+		return S_ISREG(st.st_mode);
+	if (errno != ENOENT && errno != ENOTDIR && errno != ELOOP && errno != EACCES)
+		cannot("read", name);
+	return false;
+}
+
 /* Skips the lock file: closing any descriptor of that file would release the lock. */
 static void copy_files(const char *from, const char *to)
 {
 	DIR *source = opendir(from);
 	int to_dir = open_in(AT_FDCWD, to, O_RDONLY | O_DIRECTORY);
 	const struct dirent *entry;
-	struct stat st;
 
 	if (!source)
 		cannot("read", from);
 	while (errno = 0, (entry = readdir(source)))
-		if (strcmp(entry->d_name, "lock") && !fstatat(dirfd(source), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) && S_ISREG(st.st_mode))
+		if (strcmp(entry->d_name, "lock") && is_regular_file(dirfd(source), entry->d_name))
 			copy_file(dirfd(source), to_dir, entry->d_name);
 	if (errno)
 		cannot("read", from);
