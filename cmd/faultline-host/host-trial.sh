@@ -185,9 +185,9 @@ may_be_running() {
 # Copies the node's data, if it has any.  Fails if the data is large or unreadable, or if a file vanishes meanwhile.
 copy_data() {
 	[ -d "$node_data" ] || return 0
-	size=$(du -s -k -D --exclude=disk-reserve -- "$node_data" 2>/dev/null) && [ "${size%%[!0-9]*}" -le $copy_kib_max ] &&
+	size=$(du -s -k -L --exclude=disk-reserve -- "$node_data" 2>/dev/null) && [ "${size%%[!0-9]*}" -le $copy_kib_max ] &&
 		mkdir "$trial/data" &&
-		find -H "$node_data" -maxdepth 1 -type f ! -name disk-reserve -exec cp -t "$trial/data" -- {} + 2>/dev/null
+		find -L "$node_data" -maxdepth 1 -type f ! -name disk-reserve -exec cp -t "$trial/data" -- {} + 2>/dev/null
 }
 
 # In place of a copy, creates an empty log with the protocol, the name and the initial members of the node's data.

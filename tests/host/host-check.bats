@@ -97,6 +97,14 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	done
 }
 
+@test "check reads the node's files through symbolic links" {
+	mkdir -p data/n1
+	raft-node --id n1 --nodes n1 --data elsewhere </dev/null
+	ln -sr elsewhere/* data/n1
+	silent
+	checked 2 "'$PWD/data/n1' belongs to raft node n1" 'node paxos-node'
+}
+
 @test "check looks for the state machine's program" {
 	printf '#!/bin/sh\nexec cat\n' >'my machine'
 	printf '#!/no/shell\n' >orphan
