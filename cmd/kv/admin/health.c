@@ -13,6 +13,7 @@
 #include "cmd/kv/admin/health_hosts.h"
 #include "cmd/kv/admin/health_identity.h"
 #include "cmd/kv/admin/health_replicas.h"
+#include "cmd/kv/admin/health_room.h"
 #include "lib/client/exits.h"
 
 #include <string.h>
@@ -235,59 +236,6 @@ static void report_exits(const struct health *h, struct buf *line, json_t *objec
 	json_decref(exits);
 }
 
-/* Appends the least free space of any member, and the members that are low.  A node without a disk reports no space. */
-static void report_disks(const struct health *h, struct buf *line, json_t *object)
-{
-	static const char *const units[] = { "KiB", "MiB", "GiB", "TiB", "PiB" };
-	json_t *free_bytes = json_object(), *low = json_array();
-	const struct census_node *least = nullptr;
-	size_t unit = 0;
-	double amount;
-
-	for (size_t i = 0; census_member(h->view, i); i++) {
-		const struct census_node *n = census_find(&h->all, census_member(h->view, i));
-		json_t *bytes = n ? json_object_get(n->status, "disk_free_bytes") : nullptr;
-
-		if (!bytes)
-			continue;
-		json_object_set(free_bytes, n->name, bytes);
-		if (!least || json_integer_value(bytes) < census_number(least, "disk_free_bytes"))
-			least = n;
-		if (!json_is_true(json_object_get(n->status, "disk_low")))
-			continue;
-		buf_printf(line, "%s%s", json_array_size(low) ? ", " : "; low on disk: ", n->name);
-		json_array_append_new(low, json_string(n->name));
-	}
-	json_object_set_new(object, "disk_low", low);
-	json_object_set_new(object, "disk_free_bytes", free_bytes);
-	if (!least)
-		return;
-	amount = (double)census_number(least, "disk_free_bytes") / 1024;
-	while (amount >= 1024 && unit + 1 < sizeof(units) / sizeof(*units)) {
-		amount /= 1024;
-		unit++;
-	}
-	buf_printf(line, "; least free disk: %.1f %s on %s", amount, units[unit], least->name);
-}
-
-/* Appends the members that are low on memory. */
-static void report_memory(const struct health *h, struct buf *line, json_t *object)
-{
-	json_t *low = json_array();
-
-	for (size_t i = 0; census_member(h->view, i); i++) {
-		const struct census_node *n = census_find(&h->all, census_member(h->view, i));
-
-		if (!n || !json_is_true(json_object_get(n->status, "memory_low")))
-			continue;
-		buf_printf(line, "%s%s", json_array_size(low) ? ", " : "; low on memory: ", n->name);
-		json_array_append_new(low, json_string(n->name));
-	}
-	if (json_array_size(low))
-		json_object_set(object, "memory_low", low);
-	json_decref(low);
-}
-
 static bool has_applied_up_to(const struct census_node *n, json_int_t index)
 {
 	return census_number(n, "last_index") == index && census_number(n, "last_applied") == index;
@@ -353,41 +301,12 @@ static bool report_outdated(const struct health *h, struct buf *line)
 	return false;
 }
 
-/* False: a client without leases can get a lock. */
-static bool report_exhausted_leases(const struct health *h, struct buf *line)
-{
-	if (!h->healthy || !json_is_true(json_object_get(h->view->status, "leases_exhausted")))
-		return false;
-	buf_puts(line, "no client can get a lock, because there are too many leases");
-	return true;
-}
-
-/* False: the leader has refused no client that has filled the store. */
-static bool report_refused_clients(const struct health *h, struct buf *line)
-{
-	if (!h->healthy || !json_is_true(json_object_get(h->view->status, "clients_refused")))
-		return false;
-	buf_puts(line, "the store is nearly full, and refuses the clients that have added the most: delete keys or add room");
-	return true;
-}
-
-/* Appends how many clients have used up their share of the leases, while the others still get locks. */
-static void report_lease_shares(const struct health *h, struct buf *line, json_t *object)
-{
-	json_int_t clients = census_number(h->view, "lease_limited_clients");
-
-	if (clients <= 0 || json_is_true(json_object_get(h->view->status, "leases_exhausted")))
-		return;
-	buf_printf(line, "; clients at their limit of leases: %" JSON_INTEGER_FORMAT, clients);
-	json_object_set_new(object, "lease_limited_clients", json_integer(clients));
-}
-
 /* Describes the first reason why the cluster is unhealthy even if it serves.  False: there is none. */
 static bool report_defect(const struct health *h, struct buf *line)
 {
 	return health_identity_find_defect(&h->identity, line) || health_replicas_find_defect(&h->all, line) ||
 	       report_outdated(h, line) || report_repair(h, line) || report_other_members(h, line) ||
-	       report_exhausted_leases(h, line) || report_refused_clients(h, line) ||
+	       (h->healthy && health_room_find_defect(h->view, line)) ||
 	       (h->healthy && health_hosts_find_defect(&h->all, h->view, line));
 }
 
@@ -400,10 +319,10 @@ static void report_notes(const struct health *h, struct buf *line, json_t *objec
 	json_object_set_new(object, "lagging", report_members(h, "lagging", line));
 	health_replicas_report(&h->all, line, object);
 	health_hosts_report(&h->all, h->view, line, object);
-	report_lease_shares(h, line, object);
+	health_room_report_leases(h->view, line, object);
 	report_outsiders(h, line, object);
-	report_memory(h, line, object);
-	report_disks(h, line, object);
+	health_room_report_memory(&h->all, h->view, line, object);
+	health_room_report_disks(&h->all, h->view, line, object);
 	report_exits(h, line, object);
 	json_object_set_new(object, "unreachable", unreachable);
 }
