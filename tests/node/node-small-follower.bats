@@ -133,27 +133,31 @@ assert_stall_and_recovery() {
 	assert_reply 3000 .type change_ok
 }
 
-@test "a follower whose ulimit equals its budget stalls before values of medium size exhaust that limit" {
+# put_values_under_ulimit BYTES MILLISECOND...: writes a value of that size to another key at each of these times.
+put_values_under_ulimit() {
 	[[ -z ${SAN:-} ]] || skip "the sanitizers do not run under a ulimit"
-	begin 400000
-	for id in {2000..3300..100}; do
+	begin "$1"
+	for id in "${@:2}"; do
 		put_value "$id" n1 "k$id"
 	done
+}
+
+# assert_low_under_ulimit SECOND: n3 has a budget of 12 MiB, and is low on memory at that time.
+assert_low_under_ulimit() {
+	send "${1}000" n3 '"type":"status"'
+	run_nodes $(($1 + 1))s 1G 1G 12M
+	assert_reply "${1}000" .memory_low true
+}
+
+@test "a follower whose ulimit equals its budget stalls before values of medium size exhaust that limit" {
+	put_values_under_ulimit 400000 {2000..3300..100}
 	fault 4000 restart n3
-	send 5000 n3 '"type":"status"'
-	run_nodes 6s 1G 1G 12M
-	assert_reply 5000 .memory_low true
+	assert_low_under_ulimit 5
 }
 
 @test "a follower whose ulimit equals its budget stalls before small values exhaust that limit" {
-	[[ -z ${SAN:-} ]] || skip "the sanitizers do not run under a ulimit"
-	begin 30000
-	for id in {2000..2299}; do
-		put_value "$id" n1 "k$id"
-	done
-	send 3000 n3 '"type":"status"'
-	run_nodes 4s 1G 1G 12M
-	assert_reply 3000 .memory_low true
+	put_values_under_ulimit 30000 {2000..2299}
+	assert_low_under_ulimit 3
 }
 
 @test "a small learner stalls at a value, and joins when the key is deleted" {
