@@ -266,7 +266,7 @@ void paxos_driver_event(void *driver, const struct event *event, struct outcome 
 		step_request(d, &(struct paxos_in){ .kind = PAXOS_READ }, outcome);
 		break;
 	case EVENT_RESIGN:
-		step_request(d, &(struct paxos_in){ .kind = PAXOS_RESIGN }, outcome);
+		step_request(d, &(struct paxos_in){ .kind = PAXOS_RESIGN, .name = event->name }, outcome);
 		break;
 	case EVENT_JOIN:
 	case EVENT_LEAVE:

@@ -341,6 +341,7 @@ static void event(void *p, const struct event *e, struct outcome *o)
 		break;
 	case EVENT_RESIGN:
 		in.kind = RAFT_RESIGN;
+		in.name = e->name;
 		break;
 	case EVENT_TICK:
 	case EVENT_READ:

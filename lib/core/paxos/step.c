@@ -388,7 +388,7 @@ static void dispatch(struct paxos *px, const struct paxos_in *in, struct paxos_o
 		break;
 	case PAXOS_RESIGN:
 		if (paxos_is_leader(&px->server))
-			paxos_transfer_resign(&px->server, paxos_transfer_best_target(&px->server));
+			paxos_transfer_resign(&px->server, paxos_transfer_best_target(&px->server, in->name));
 		break;
 	case PAXOS_PEER_DOWN:
 		paxos_hints_peer_down(&px->hints, in->name);

@@ -43,7 +43,7 @@ static void try_to_commit(struct raft *r)
 	raft_membership_adjust(&r->membership);
 	raft_replicate_all(s);
 	if (raft_membership_must_resign(&r->membership)) {
-		raft_transfer_nominate(&r->transfer);
+		raft_transfer_nominate(&r->transfer, "");
 		raft_become_follower(s);
 	}
 }
@@ -259,11 +259,11 @@ static enum raft_refusal propose(struct raft *r, const struct raft_in *in)
 	return raft_append_commands(&r->server, in->entries, in->count);
 }
 
-static void resign(struct raft *r)
+static void resign(struct raft *r, const char *tie_winner)
 {
 	if (!raft_is_leader(&r->server))
 		return;
-	raft_transfer_nominate(&r->transfer);
+	raft_transfer_nominate(&r->transfer, tie_winner);
 	raft_become_follower(&r->server);
 }
 
@@ -308,7 +308,7 @@ static void dispatch(struct raft *r, const struct raft_in *in, struct raft_out *
 		raft_snapshot_failed(s);
 		break;
 	case RAFT_RESIGN:
-		resign(r);
+		resign(r, in->name);
 		break;
 	case RAFT_PEER_DOWN:
 		raft_hints_peer_down(&r->hints, in->name);

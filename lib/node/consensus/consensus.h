@@ -46,7 +46,7 @@ struct consensus_view {
 	uint64_t gave_way_ns;           /* when it last started to give up the leadership because of its links, or 0 */
 	uint64_t led_epoch;             /* the last epoch in which this process led, or 0 */
 	uint64_t inherited;             /* its last index when it won that epoch, which covers all earlier commits */
-	uint64_t backlogged_ns;         /* when it last had unread input at a heartbeat */
+	uint64_t backlogged_ns;         /* when it last had unread input at a late heartbeat */
 
 	/* The results of consensus_confirm_leadership, whose rounds are numbered in increasing order. */
 	uint64_t confirmed_round;       /* the rounds up to this one are confirmed */
@@ -160,7 +160,9 @@ bool consensus_throttle_admits(struct consensus *, size_t bytes, bool is_short);
 /* As a leader whose links are too slow: the first starts a transfer, or returns false, and the second steps down immediately. */
 bool consensus_give_way(struct consensus *, const char *name);
 void consensus_resign(struct consensus *);
-/* True if this node or a peer has recently done so: see successor.h. */
+/* During a drain: true if a slow node is more up to date than the target and all others, and so would succeed a leader that resigns. */
+bool consensus_would_nominate_slow_node(const struct consensus *);
+/* True if this node or a peer has recently given way: see successor.h. */
 bool consensus_is_slow(const struct consensus *, const char *name);
 void consensus_note_slow(struct consensus *, struct wire_text peer, bool is_slow);
 /* True if the other voters could elect a leader without this node. */

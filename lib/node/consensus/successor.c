@@ -38,10 +38,43 @@ bool consensus_give_way(struct consensus *c, const char *name)
 	return c->successor.gives_way;
 }
 
+/* The voter that a resignation nominates, or "".  Among the most up-to-date ones, the target of a drain comes first, and a slow one last. */
+static const char *nominee(const struct consensus *c, const struct standing *standing)
+{
+	const char *best = "";
+	uint64_t best_rank = 0;
+
+	for (uint32_t i = 0; i < standing->members.count; i++) {
+		const char *name = standing->members.member[i].name;
+		uint64_t rank = 3 * standing->match[i] + !consensus_is_slow(c, name);
+
+		if (c->view.draining && !strcmp(name, c->drain.target))
+			rank = 3 * standing->match[i] + 2;
+		if (consensus_voter_replies(c, standing, i) && rank > best_rank) {
+			best = name;
+			best_rank = rank;
+		}
+	}
+	return best;
+}
+
+bool consensus_would_nominate_slow_node(const struct consensus *c)
+{
+	struct standing standing;
+	const char *name;
+
+	consensus_standing(c, &standing);
+	name = nominee(c, &standing);
+	return consensus_is_slow(c, name) && strcmp(name, c->drain.target) != 0;
+}
+
 void consensus_resign(struct consensus *c)
 {
+	struct standing standing;
+
 	become_slow(c);
-	consensus_step(c, &(struct event){ .kind = EVENT_RESIGN });
+	consensus_standing(c, &standing);
+	consensus_step(c, &(struct event){ .kind = EVENT_RESIGN, .name = nominee(c, &standing) });
 }
 
 /* --- The choice --- */

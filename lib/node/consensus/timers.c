@@ -132,7 +132,9 @@ void consensus_excuse_silence(struct consensus *c)
 	const struct node_options *options = c->env->options;
 	struct standing standing;
 
-	c->view.backlogged_ns = c->env->now_ns;
+	/* In virtual time, periodic input can arrive exactly at each heartbeat. */
+	if (c->env->now_ns > c->view.tick_ns)
+		c->view.backlogged_ns = c->env->now_ns;
 	consensus_standing(c, &standing);
 	for (uint32_t i = 0; i < standing.members.count; i++) {
 		uint64_t silent_ns = c->env->now_ns - standing.heard_ns[i];

@@ -248,6 +248,16 @@ static void pass_to_leader(struct requests *r, struct waiting *w, const char *na
 	env_repeat_turn(r->env);
 }
 
+void admin_confirm_own_election(struct requests *r, const struct origin *origin, struct wire_text body)
+{
+	struct origin from = *origin;
+
+	from.deadline_ns = r->env->now_ns + r->env->options->request_timeout_ns;
+	from.postponed_ns = 0;
+	preference_hold(r);
+	read_barrier(r, WAIT_CLASS_admin, &from, body);
+}
+
 /* Without this member, the store would have no state that a majority has confirmed. */
 static bool is_last_trusted_voter(const struct requests *r, const char *name)
 {

@@ -13,7 +13,7 @@ enum {
 	UNMEASURED_LIMIT = 256 << 10, LIMIT_MIN = 16 << 10,
 	ENVELOPE_BYTES = 32,            /* about what a message adds to each of its entries */
 	PART_BYTES = 4096,
-	PEAK_PERIODS = 4,
+	PEAK_PERIODS = 4, SERIES_PERIODS = 4,
 	DELAY_SCORE_MIN = 16, DELAY_SCORE_MAX = 26,
 	SHORT_BYTES = 1024,
 };
@@ -28,8 +28,14 @@ struct episode {
 	uint64_t mean_rate;             /* over about a request timeout, so that a brief stall causes no refusal */
 	uint64_t admitted, refused;     /* bytes; the first includes the backlog at its start */
 	unsigned delay_score;           /* rises by 2 with each poll that finds a long delay, and falls by 1 with any other */
+	bool had_long_delays;
 	uint64_t largest;               /* of its writes */
 	uint64_t remains, remains_ns;   /* the backlog at some time after that write has left it; 0: it has not */
+};
+
+/* The episodes before the present one that had long delays, and followed each other closely. */
+struct series {
+	uint64_t last_ns, admitted, largest;
 };
 
 struct backlog {
@@ -45,6 +51,7 @@ struct backlog {
 	bool is_fresh;                  /* a write of this turn has caused it */
 	bool is_saturated, is_lossy, is_holding;
 	struct episode episode;
+	struct series series;
 	uint64_t peak[2], peak_number;  /* the highest measured rates in this and the previous span of PEAK_PERIODS */
 };
 
@@ -184,6 +191,24 @@ static void track_largest(struct requests *r)
 	}
 }
 
+static void end_episode(struct backlog *b)
+{
+	struct episode *e = &b->episode;
+
+	if (e->had_long_delays)
+		b->series = (struct series){ e->last_ns, b->series.admitted + e->admitted, later(b->series.largest, e->largest) };
+	*e = (struct episode){};
+}
+
+static void start_episode(struct requests *r)
+{
+	struct backlog *b = r->backlog;
+
+	b->episode = (struct episode){ .first_ns = r->env->now_ns, .admitted = b->bytes };
+	if (r->env->now_ns - b->series.last_ns > SERIES_PERIODS * backlog_period_ns(r))
+		b->series = (struct series){};
+}
+
 static void continue_episode(struct requests *r, bool is_congested)
 {
 	const struct node_options *options = r->env->options;
@@ -192,11 +217,11 @@ static void continue_episode(struct requests *r, bool is_congested)
 	uint64_t now_ns = r->env->now_ns;
 
 	if (now_ns - e->last_ns > backlog_period_ns(r))
-		*e = (struct episode){};
+		end_episode(b);
 	if (!is_congested)
 		return;
 	if (!e->first_ns)
-		*e = (struct episode){ .first_ns = now_ns, .admitted = b->bytes };
+		start_episode(r);
 	if (now_ns - e->first_ns <= backlog_period_ns(r))
 		e->mean_rate = b->rate;
 	else
@@ -258,6 +283,12 @@ static void sample(struct requests *r)
 }
 
 /* --- Admission --- */
+
+/* The writes that a leader has not proposed yet, because of a transfer or a small memory budget. */
+static uint64_t held_bytes(const struct requests *r)
+{
+	return r->view->leads ? r->queue[WAIT_CLASS_unrouted]->bytes.len : 0;
+}
 
 static bool has_room_for_any(const struct backlog *b)
 {
@@ -321,12 +352,18 @@ enum backlog_verdict backlog_admit(struct requests *r, const struct origin *from
 bool backlog_refuse_for_drain(struct requests *r, const struct origin *from, size_t len)
 {
 	const struct backlog *b = r->backlog;
+	uint64_t timeout_ns = r->env->options->request_timeout_ns;
+	bool is_full;
 
 	if (r->view->throttling && !consensus_throttle_admits(r->consensus, len + ENVELOPE_BYTES, len <= SHORT_BYTES)) {
 		outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "the leader limits writes until the target of a transfer has caught up");
 		return true;
 	}
-	if (!backlog_is_measured(r) || b->bytes <= link_bytes_in(b->rate, r->env->options->request_timeout_ns / (len <= SHORT_BYTES ? 2 : 5)))
+	if (len <= SHORT_BYTES)
+		is_full = b->bytes > link_bytes_in(b->rate, timeout_ns / 2);
+	else
+		is_full = b->bytes + held_bytes(r) > link_bytes_in(b->rate, timeout_ns / 5);
+	if (!is_full || !(backlog_is_measured(r) || backlog_is_overloaded(r)))
 		return false;
 	refuse(r, from);
 	return true;
@@ -363,7 +400,7 @@ static bool has_lasting_cause(const struct backlog *b)
 
 	if (e->admitted + e->refused >= e->largest + link_bytes_in(later(b->rate, e->mean_rate), e->last_ns - e->first_ns) / 8 * 9)
 		return true;
-	return !e->remains_ns && 2 * e->admitted >= 5 * e->largest;
+	return !e->remains_ns && 2 * (b->series.admitted + e->admitted) >= 5 * later(b->series.largest, e->largest);
 }
 
 bool backlog_is_overloaded(const struct requests *r)
@@ -417,19 +454,18 @@ static void turn(struct requests *r)
 	}
 }
 
-/* A small memory budget holds writes back before they reach the backlog. */
 static void poll(struct requests *r)
 {
-	uint64_t held_bytes = r->view->leads ? r->queue[WAIT_CLASS_unrouted]->bytes.len : 0;
 	uint64_t delay_ns = earlier(r->env->options->election_max_ns / 2 * 3, r->env->options->request_timeout_ns / 4);
 	struct backlog *b = r->backlog;
 	unsigned *score = &b->episode.delay_score;
 
 	sample(r);
-	if (b->is_saturated && b->bytes + held_bytes >= link_bytes_in(earlier(b->rate, b->throughput), delay_ns))
+	if (b->is_saturated && b->bytes + held_bytes(r) >= link_bytes_in(earlier(b->rate, b->throughput), delay_ns))
 		*score = (unsigned)earlier(*score + 2, DELAY_SCORE_MAX);
 	else
 		*score -= *score > 0;
+	b->episode.had_long_delays |= *score >= DELAY_SCORE_MIN;
 }
 
 const struct wait_class backlog_class = { .open = open_class, .close = close_class, .turn = turn, .poll = poll };

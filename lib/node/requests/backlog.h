@@ -13,7 +13,7 @@
  * Invariants:
  * - The largest write of a backlog does not count, so a write of any size can be admitted, and does not block others.
  * - Smaller writes cannot starve a larger one.
- * - One write alone is not an overload.
+ * - One write alone is not an overload, but a series of them is, even with breaks of a few periods.
  */
 #ifndef NODE_REQUESTS_BACKLOG_H
 #define NODE_REQUESTS_BACKLOG_H

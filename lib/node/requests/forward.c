@@ -36,6 +36,7 @@
 #include "lib/base/err.h"
 #include "lib/base/cli/value.h"
 #include "lib/node/keys/shares.h"
+#include "lib/node/requests/admin.h"
 #include "lib/node/requests/duplicate.h"
 #include "lib/node/requests/overtake.h"
 #include "lib/node/requests/progress.h"
@@ -324,15 +325,28 @@ static bool is_safe_to_repeat(const struct requests *r, struct wire_text body)
 	return field[0].kind != WIRE_ABSENT || (apply_keys(r->apply) && wire_is(&field[1], "keep"));
 }
 
+static bool is_transfer_to_self(const struct requests *r, struct wire_text body)
+{
+	struct wire_value field[2];
+
+	wire_body(WIRE_NAMES("type", "to"), body, field);
+	return wire_is(&field[0], "transfer") && wire_is(&field[1], r->env->id);
+}
+
 static void repeat_if_safe(struct requests *r, struct queue *queue)
 {
 	for (struct waiting *w = queue_front(queue); w; w = queue_next(queue, w)) {
 		struct origin from = waiting_origin(w);
 
-		if (w->done || !is_safe_to_repeat(r, waiting_body(w)))
+		if (w->done)
 			continue;
-		w->done = from.sent = true;
-		unrouted_push(r, &from, waiting_body(w));
+		if (w->admin && r->view->leads && is_transfer_to_self(r, waiting_body(w))) {
+			w->done = true;
+			admin_confirm_own_election(r, &from, waiting_body(w));
+		} else if (is_safe_to_repeat(r, waiting_body(w))) {
+			w->done = from.sent = true;
+			unrouted_push(r, &from, waiting_body(w));
+		}
 	}
 	queue_pop_done(queue);
 }

@@ -289,14 +289,16 @@ static bool cause_persists(const struct requests *r)
 	return backlog_is_overloaded(r) && backlog_mean_rate(r) <= v->rate / 8 * 7;
 }
 
-/* Congested links delay the request and the results.  So without a successor, the leader waits for another period. */
+/* The leader waits for up to another period: for results that congested links delay, or for the end of a break in the load. */
 static bool survey_is_over(const struct requests *r)
 {
 	const struct survey *v = &r->slow_leader->survey;
 
-	if (!v->awaited || r->env->now_ns >= v->end_ns + backlog_period_ns(r))
+	if (r->env->now_ns >= v->end_ns + backlog_period_ns(r))
 		return true;
-	return r->env->now_ns >= v->end_ns && best_successor(r) != MEMBERS_MAX;
+	if (v->awaited && r->env->now_ns < v->end_ns)
+		return false;
+	return best_successor(r) == MEMBERS_MAX ? !v->awaited : cause_persists(r);
 }
 
 static void finish_survey(struct requests *r)
@@ -317,7 +319,7 @@ static bool must_abandon_backlog(const struct requests *r)
 	if (!r->view->draining || requests_transfers_for_priority(r))
 		return false;
 	return (consensus_is_slow(r->consensus, r->env->id) ? backlog_outlasts_timeout(r) : backlog_is_excessive(r)) &&
-	       consensus_is_replaceable(r->consensus);
+	       consensus_is_replaceable(r->consensus) && !consensus_would_nominate_slow_node(r->consensus);
 }
 
 /* --- The class --- */
@@ -349,7 +351,7 @@ static void poll(struct requests *r)
 		if (survey_is_over(r))
 			finish_survey(r);
 	} else if (now_ns >= s->next_survey_ns && !view_hands_over(r->view)) {
-		if (now_ns - s->next_survey_ns > later(s->pause_ns, backlog_period_ns(r)))
+		if (now_ns - s->next_survey_ns > PAUSE_PERIODS_MAX * backlog_period_ns(r))
 			s->pause_ns = s->fruitless = 0;
 		rate = wanted_rate(r);
 		if (rate)

@@ -300,7 +300,7 @@ void paxos_membership_resign(struct paxos_membership *membership)
 	if (s->self.is_learner && !paxos_has_role(s, PAXOS_ACCEPTOR))
 		return;
 	/* A learner that could be a voter hands over if it can, because only another leader promotes it. */
-	successor = paxos_transfer_best_target(s);
+	successor = paxos_transfer_best_target(s, "");
 	if (s->self.is_learner && !successor && paxos_may_campaign(s))
 		return;
 	paxos_transfer_resign(s, successor);

@@ -23,13 +23,16 @@ static bool may_count_soon(const struct paxos_server *s, const struct paxos_peer
 	       !paxos_peer_is_silent(s, p) && p->membership.applicant == 0;
 }
 
-const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *s)
+const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *s, const char *tie_winner)
 {
 	const struct paxos_peer *best = nullptr;
 
-	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++)
-		if (may_lead(s, p) && !paxos_peer_is_silent(s, p) && (!best || p->accepted_upto > best->accepted_upto))
+	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++) {
+		if (!may_lead(s, p) || paxos_peer_is_silent(s, p))
+			continue;
+		if (!best || p->accepted_upto + paxos_name_is(p->name, tie_winner) > best->accepted_upto)
 			best = p;
+	}
 	return best;
 }
 
@@ -49,7 +52,7 @@ enum paxos_refusal paxos_transfer_start(struct paxos_transfer *transfer, const c
 	if (paxos_name_is(s->self.name, name))
 		return PAXOS_ALREADY;
 	if (paxos_name_is_null(name))
-		target = paxos_transfer_best_target(s);
+		target = paxos_transfer_best_target(s, "");
 	else if (!target || !target->is_member)
 		return PAXOS_NO_SUCH_MEMBER;
 	if (target && may_count_soon(s, target))

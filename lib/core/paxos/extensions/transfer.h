@@ -29,7 +29,7 @@ void paxos_transfer_tick(struct paxos_transfer *);
 void paxos_transfer_peer_down(struct paxos_transfer *, const char *name);
 
 /* The running voter that may lead and has accepted the most, or nullptr. */
-const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *);
+const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *, const char *tie_winner);
 /* Steps down immediately.  A successor, unless it is nullptr, is notified first, which saves an election timeout. */
 void paxos_transfer_resign(struct paxos_server *, const struct paxos_peer *successor);
 

@@ -23,14 +23,16 @@ static bool may_count_soon(const struct raft_server *s, const struct raft_peer *
 }
 
 /* Returns nullptr if no other voter is responsive. */
-static struct raft_peer *most_up_to_date_voter(struct raft_server *s)
+static struct raft_peer *most_up_to_date_voter(struct raft_server *s, const char *tie_winner)
 {
 	struct raft_peer *best = nullptr;
 
 	for (uint32_t i = 0; i < s->peer_count; i++) {
 		struct raft_peer *p = &s->peer[i];
 
-		if (can_lead(p) && !raft_peer_is_silent(s, p) && (!best || p->match_index > best->match_index))
+		if (!can_lead(p) || raft_peer_is_silent(s, p))
+			continue;
+		if (!best || p->match_index + raft_name_is(p->name, tie_winner) > best->match_index)
 			best = p;
 	}
 	return best;
@@ -40,7 +42,7 @@ enum raft_refusal raft_transfer_start(struct raft_transfer *transfer, const char
 {
 	struct raft_server *s = transfer->server;
 	bool is_named = !raft_name_is_null(name);
-	struct raft_peer *target = is_named ? raft_peer_find(s, name) : most_up_to_date_voter(s);
+	struct raft_peer *target = is_named ? raft_peer_find(s, name) : most_up_to_date_voter(s, "");
 
 	if (!raft_is_leader(s))
 		return RAFT_NOT_LEADER;
@@ -98,9 +100,9 @@ void raft_transfer_peer_down(struct raft_transfer *transfer, const char *name)
 		fail(transfer);
 }
 
-void raft_transfer_nominate(struct raft_transfer *transfer)
+void raft_transfer_nominate(struct raft_transfer *transfer, const char *tie_winner)
 {
-	const struct raft_peer *successor = most_up_to_date_voter(transfer->server);
+	const struct raft_peer *successor = most_up_to_date_voter(transfer->server, tie_winner);
 
 	if (successor)
 		raft_send(transfer->server, successor->name, RAFT_TIMEOUT_NOW);
