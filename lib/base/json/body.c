@@ -17,7 +17,7 @@ struct ends { uint64_t first, last; };
 
 struct wire_names {
 	size_t count;
-	uint64_t lengths;               /* one bit per name length, modulo 64 */
+	uint64_t filter;                /* the filter_bit of each name */
 	struct {
 		char *p;
 		size_t len;
@@ -44,9 +44,10 @@ static inline struct ends ends_of(const char *p, size_t len)
 			      len ? (unsigned char)p[len / 2] : 0 };
 }
 
-static inline uint64_t length_bit(size_t len)
+/* A quote follows the name of a field, so the first byte exists even for an empty one. */
+static inline uint64_t filter_bit(struct wire_text name)
 {
-	return UINT64_C(1) << len % 64;
+	return UINT64_C(1) << (4 * name.len + (unsigned char)*name.p) % 64;
 }
 
 static struct ends quoted_ends(const char *name, size_t len)
@@ -74,7 +75,7 @@ struct wire_names *wire_names_new(const char *const *names)
 		n->name[n->count].ends = ends_of(*names, len);
 		n->name[n->count].quoted = quoted_ends(*names, len);
 		n->name[n->count++].len = len;
-		n->lengths |= length_bit(len);
+		n->filter |= filter_bit((struct wire_text){ len ? *names : "\"", len });
 	}
 	return n;
 }
@@ -105,7 +106,7 @@ static inline size_t place(const struct wire_names *names, const struct skip_nam
 
 	if (UNLIKELY(name->escaped))
 		return place_decoded(names, name);
-	if (!(names->lengths & length_bit(name->text.len)))
+	if (!(names->filter & filter_bit(name->text)))
 		return names->count;
 	ends = ends_of(name->text.p, name->text.len);
 	for (size_t tried = 0; tried < names->count; tried++) {
@@ -181,7 +182,7 @@ __attribute__((always_inline))
 static inline void read_scanned(const struct wire_names *names, size_t count, const struct wire_line *line, struct wire_value *out)
 {
 	const struct json_member *m = line->members.at, *end = m + line->members.count;
-	const uint64_t lengths = names->lengths;
+	const uint64_t filter = names->filter;
 	size_t next = 0, i;
 
 	if (UNLIKELY(!line->members.count || line->members.count > JSON_MEMBERS_MAX)) {
@@ -194,7 +195,7 @@ static inline void read_scanned(const struct wire_names *names, size_t count, co
 		m++;
 	for (m++; m != end && m->inner; m++) {
 		/* Most calls want only a few of the fields. */
-		if (!(lengths & length_bit(m->name.len)) && LIKELY(!m->escaped))
+		if (!(filter & filter_bit(m->name)) && LIKELY(!m->escaped))
 			continue;
 		i = place(names, &(struct skip_name){ .text = m->name, .escaped = m->escaped }, &next);
 		if (i < count)
