@@ -34,11 +34,11 @@ static void note_entries(struct space *s, struct entries_cost cost)
 	quorum_note_entries(s->quorum, cost.len);
 }
 
-/* The short messages that follow a long one may pass, but they do not end the stall.  The leader would repeat the long one. */
+/* The shorter messages that follow a dropped one may pass, but they do not end the stall.  The leader would repeat that one. */
 static bool must_drop_entries(struct space *s, struct entries_cost cost)
 {
 	size_t bytes = cost.bytes;
-	bool was_stalled = stall_is_at_long_message(&s->stall), lacks_room, avoids_peak;
+	bool was_stalled = s->stall.dropping, lacks_room, avoids_peak;
 
 	note_entries(s, cost);
 	if (disk_headroom(&s->disk) < verdict_entries_cost(&s->capacity, &s->reports, bytes) && !s->capacity.is_exhausted) {

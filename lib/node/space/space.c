@@ -72,9 +72,9 @@ static void review_stall(struct space *s)
 	stall_note_progress(stall, apply_index(s->ctx.apply), consensus_view(s->ctx.consensus)->leads);
 	if (!stall->dropping)
 		return;
-	/* A leader has all the entries that it needs.  Once the log has advanced, the long message may not be the next one. */
+	/* A leader has all the entries that it needs.  Once the log has advanced, the dropped message may not be the next one. */
 	if (consensus_view(s->ctx.consensus)->leads || storage_last_index(s->ctx.storage) != stall->dropped_index)
-		stall_forget_long_message(stall);
+		stall_forget_entries(stall);
 	stall_set_dropping(stall, !verdict_entries_fit(&s->capacity, &s->reports, stall->dropped.bytes),
 			   demand_follower_avoids_peak(s->demand, stall->dropped));
 }

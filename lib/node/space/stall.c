@@ -28,10 +28,9 @@ void stall_set_holding(struct stall *s, bool holds_entry)
 	s->holds_entry = holds_entry;
 }
 
-void stall_forget_long_message(struct stall *s)
+void stall_forget_entries(struct stall *s)
 {
-	if (stall_is_at_long_message(s))
-		s->dropped = (struct entries_cost){};
+	s->dropped = (struct entries_cost){};
 }
 
 void stall_note_too_large(struct stall *s, uint64_t index)

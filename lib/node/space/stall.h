@@ -39,16 +39,11 @@ static inline bool stall_is_for_memory(const struct stall *s)
 	return s->avoids_peak || s->holds_entry || s->too_large_index;
 }
 
-static inline bool stall_is_at_long_message(const struct stall *s)
-{
-	return s->dropping && s->dropped.len >= LONG_MESSAGE_BYTES;
-}
-
 /* A message with entries has arrived while the log ends at this index. */
 void stall_note_entries(struct stall *, uint64_t last_index, uint64_t epoch, struct entries_cost);
 void stall_set_dropping(struct stall *, bool lacks_room, bool avoids_peak);
 void stall_set_holding(struct stall *, bool holds_entry);
-void stall_forget_long_message(struct stall *);
+void stall_forget_entries(struct stall *);
 /* The peer's snapshot with this index exceeds the memory. */
 void stall_note_too_large(struct stall *, uint64_t index);
 /* The peer's snapshot with this index was completed or abandoned. */
