@@ -44,7 +44,7 @@ enum event_kind {
 	EVENT_REQUEST,                  /* request: see own_requests */
 	EVENT_PEER_SENDING,             /* fragment: part of a long message has arrived from this peer */
 	EVENT_PEER_RECEIVING,           /* fragment: this peer has acknowledged part of a long message */
-	EVENT_RESIGN,                   /* a leader steps down, and nominates its most up-to-date voter; name, or "", wins a tie */
+	EVENT_RESIGN,                   /* name, or "": a leader steps down, and nominates it unless another voter is ahead */
 };
 
 struct event {

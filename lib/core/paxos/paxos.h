@@ -234,7 +234,7 @@ enum paxos_in_kind {
 	PAXOS_PROMISE_IN_TRANSIT,       /* name: either of the two, where the message is a promise */
 	PAXOS_REGISTER_IN_TRANSIT,      /* in addition to either of the two, if the message may be about a register */
 
-	PAXOS_RESIGN,                   /* a leader steps down, and nominates its most up-to-date voter; name, or "", wins a tie */
+	PAXOS_RESIGN,                   /* name, or "": a leader steps down, and nominates it unless another voter is ahead */
 };
 
 struct paxos_snapshot {

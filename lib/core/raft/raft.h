@@ -142,7 +142,7 @@ enum raft_in_kind {
 	RAFT_PEER_SENDING,              /* name: part of a message has arrived from it */
 	RAFT_PEER_RECEIVING,            /* name: it has acknowledged part of a message with entries or a chunk */
 
-	RAFT_RESIGN,                    /* a leader steps down, and nominates its most up-to-date voter; name, or "", wins a tie */
+	RAFT_RESIGN,                    /* name, or "": a leader steps down, and nominates it unless another voter is ahead */
 };
 
 struct raft_snapshot {

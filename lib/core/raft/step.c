@@ -259,11 +259,11 @@ static enum raft_refusal propose(struct raft *r, const struct raft_in *in)
 	return raft_append_commands(&r->server, in->entries, in->count);
 }
 
-static void resign(struct raft *r, const char *tie_winner)
+static void resign(struct raft *r, const char *favorite)
 {
 	if (!raft_is_leader(&r->server))
 		return;
-	raft_transfer_nominate(&r->transfer, tie_winner);
+	raft_transfer_nominate(&r->transfer, favorite);
 	raft_become_follower(&r->server);
 }
 

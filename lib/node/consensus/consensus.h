@@ -160,8 +160,8 @@ bool consensus_throttle_admits(struct consensus *, size_t bytes, bool is_short);
 /* As a leader whose links are too slow: the first starts a transfer, or returns false, and the second steps down immediately. */
 bool consensus_give_way(struct consensus *, const char *name);
 void consensus_resign(struct consensus *);
-/* During a drain: true if a slow node is more up to date than the target and all others, and so would succeed a leader that resigns. */
-bool consensus_would_nominate_slow_node(const struct consensus *);
+/* The voter that would succeed this node if it resigned, or "".  The name points into the standing. */
+const char *consensus_nominee(const struct consensus *, const struct standing *);
 /* True if this node or a peer has recently given way: see successor.h. */
 bool consensus_is_slow(const struct consensus *, const char *name);
 void consensus_note_slow(struct consensus *, struct wire_text peer, bool is_slow);

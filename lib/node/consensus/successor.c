@@ -38,18 +38,17 @@ bool consensus_give_way(struct consensus *c, const char *name)
 	return c->successor.gives_way;
 }
 
-/* The voter that a resignation nominates, or "".  Among the most up-to-date ones, the target of a drain comes first, and a slow one last. */
-static const char *nominee(const struct consensus *c, const struct standing *standing)
+/* Among the most up-to-date voters, the target of a drain comes first, and a slow node last. */
+const char *consensus_nominee(const struct consensus *c, const struct standing *standing)
 {
 	const char *best = "";
 	uint64_t best_rank = 0;
 
 	for (uint32_t i = 0; i < standing->members.count; i++) {
 		const char *name = standing->members.member[i].name;
-		uint64_t rank = 3 * standing->match[i] + !consensus_is_slow(c, name);
+		bool is_target = c->view.draining && !strcmp(name, c->drain.target);
+		uint64_t rank = 3 * standing->match[i] + (is_target ? 2 : !consensus_is_slow(c, name));
 
-		if (c->view.draining && !strcmp(name, c->drain.target))
-			rank = 3 * standing->match[i] + 2;
 		if (consensus_voter_replies(c, standing, i) && rank > best_rank) {
 			best = name;
 			best_rank = rank;
@@ -58,23 +57,13 @@ static const char *nominee(const struct consensus *c, const struct standing *sta
 	return best;
 }
 
-bool consensus_would_nominate_slow_node(const struct consensus *c)
-{
-	struct standing standing;
-	const char *name;
-
-	consensus_standing(c, &standing);
-	name = nominee(c, &standing);
-	return consensus_is_slow(c, name) && strcmp(name, c->drain.target) != 0;
-}
-
 void consensus_resign(struct consensus *c)
 {
 	struct standing standing;
 
 	become_slow(c);
 	consensus_standing(c, &standing);
-	consensus_step(c, &(struct event){ .kind = EVENT_RESIGN, .name = nominee(c, &standing) });
+	consensus_step(c, &(struct event){ .kind = EVENT_RESIGN, .name = consensus_nominee(c, &standing) });
 }
 
 /* --- The choice --- */

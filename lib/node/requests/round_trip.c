@@ -14,6 +14,7 @@
 #include "lib/base/err.h"
 #include "lib/node/requests/backlog.h"
 #include "lib/node/requests/progress.h"
+#include "lib/node/requests/slow_leader.h"
 
 #include <stdlib.h>
 
@@ -69,6 +70,11 @@ static bool delay_is_explained(struct requests *r)
 	       r->view->commit - t->commit >= BUSY_ENTRIES || progress_of_log(r) >= t->since_ns;
 }
 
+static bool should_stay(struct requests *r)
+{
+	return delay_is_explained(r) || !consensus_is_replaceable(r->consensus) || (r->view->draining && slow_leader_has_slow_nominee(r));
+}
+
 static void turn(struct requests *r)
 {
 	struct round_trip *t = r->round_trip;
@@ -87,7 +93,7 @@ static void turn(struct requests *r)
 			return;
 		restart_wait(r);
 		t->round = consensus_confirm_leadership(r->consensus);
-	} else if (delay_is_explained(r) || !consensus_is_replaceable(r->consensus)) {
+	} else if (should_stay(r)) {
 		restart_wait(r);
 	} else {
 		consensus_resign(r->consensus);

@@ -313,13 +313,28 @@ static void finish_survey(struct requests *r)
 		give_way(r);
 }
 
+bool slow_leader_has_slow_nominee(const struct requests *r)
+{
+	const struct survey *v = &r->slow_leader->survey;
+	const struct member *surveyed;
+	struct standing standing;
+	const char *name;
+
+	consensus_standing(r->consensus, &standing);
+	name = consensus_nominee(r->consensus, &standing);
+	surveyed = members_find(&v->members, name);
+	if (surveyed && v->asked >> (surveyed - v->members.member) & 1 && consensus_is_slow(r->consensus, r->env->id))
+		return !serves_better(r, (uint32_t)(surveyed - v->members.member));
+	return consensus_is_slow(r->consensus, name);
+}
+
 /* A priority is not worth failing writes, and a requested transfer waits for one large write. */
 static bool must_abandon_backlog(const struct requests *r)
 {
 	if (!r->view->draining || requests_transfers_for_priority(r))
 		return false;
 	return (consensus_is_slow(r->consensus, r->env->id) ? backlog_outlasts_timeout(r) : backlog_is_excessive(r)) &&
-	       consensus_is_replaceable(r->consensus) && !consensus_would_nominate_slow_node(r->consensus);
+	       consensus_is_replaceable(r->consensus) && !slow_leader_has_slow_nominee(r);
 }
 
 /* --- The class --- */

@@ -36,6 +36,8 @@ uint64_t slow_leader_faster_rate(const struct requests *, uint64_t rate, bool is
 uint64_t slow_leader_next_pause_ns(const struct requests *, uint64_t pause_ns);
 /* The link to this follower cannot carry the replies to its clients.  That counts as its complaint. */
 void slow_leader_note_slow_replies(struct requests *, const char *follower, uint64_t capacity);
+/* During a drain: true if a resignation would pass the leadership to a voter whose links are known to be slow. */
+bool slow_leader_has_slow_nominee(const struct requests *);
 bool slow_leader_surveys(const struct requests *);
 /* Appends the fields of the running survey, each after a comma. */
 void slow_leader_put_survey(const struct requests *, const char *dest, struct buf *);

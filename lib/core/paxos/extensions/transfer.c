@@ -23,14 +23,16 @@ static bool may_count_soon(const struct paxos_server *s, const struct paxos_peer
 	       !paxos_peer_is_silent(s, p) && p->membership.applicant == 0;
 }
 
-const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *s, const char *tie_winner)
+const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *s, const char *favorite)
 {
 	const struct paxos_peer *best = nullptr;
 
 	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++) {
-		if (!may_lead(s, p) || paxos_peer_is_silent(s, p))
+		bool is_favorite = paxos_name_is(p->name, favorite);
+
+		if (!may_lead(s, p) || (paxos_peer_is_silent(s, p) && !is_favorite))
 			continue;
-		if (!best || p->accepted_upto + paxos_name_is(p->name, tie_winner) > best->accepted_upto)
+		if (!best || p->accepted_upto + is_favorite > best->accepted_upto)
 			best = p;
 	}
 	return best;

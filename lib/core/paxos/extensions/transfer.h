@@ -28,8 +28,8 @@ void paxos_transfer_heartbeat(struct paxos_transfer *);
 void paxos_transfer_tick(struct paxos_transfer *);
 void paxos_transfer_peer_down(struct paxos_transfer *, const char *name);
 
-/* The running voter that may lead and has accepted the most, or nullptr. */
-const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *, const char *tie_winner);
+/* The running voter that may lead and has accepted the most, or nullptr.  The favorite counts as running, and wins a tie. */
+const struct paxos_peer *paxos_transfer_best_target(const struct paxos_server *, const char *favorite);
 /* Steps down immediately.  A successor, unless it is nullptr, is notified first, which saves an election timeout. */
 void paxos_transfer_resign(struct paxos_server *, const struct paxos_peer *successor);
 

@@ -22,17 +22,18 @@ static bool may_count_soon(const struct raft_server *s, const struct raft_peer *
 	       p->identity.unadmitted_incarnation != p->identity.reported_incarnation;
 }
 
-/* Returns nullptr if no other voter is responsive. */
-static struct raft_peer *most_up_to_date_voter(struct raft_server *s, const char *tie_winner)
+/* Returns nullptr if no other voter is responsive.  The favorite counts as responsive, and wins a tie. */
+static struct raft_peer *most_up_to_date_voter(struct raft_server *s, const char *favorite)
 {
 	struct raft_peer *best = nullptr;
 
 	for (uint32_t i = 0; i < s->peer_count; i++) {
 		struct raft_peer *p = &s->peer[i];
+		bool is_favorite = raft_name_is(p->name, favorite);
 
-		if (!can_lead(p) || raft_peer_is_silent(s, p))
+		if (!can_lead(p) || (raft_peer_is_silent(s, p) && !is_favorite))
 			continue;
-		if (!best || p->match_index + raft_name_is(p->name, tie_winner) > best->match_index)
+		if (!best || p->match_index + is_favorite > best->match_index)
 			best = p;
 	}
 	return best;
@@ -100,9 +101,9 @@ void raft_transfer_peer_down(struct raft_transfer *transfer, const char *name)
 		fail(transfer);
 }
 
-void raft_transfer_nominate(struct raft_transfer *transfer, const char *tie_winner)
+void raft_transfer_nominate(struct raft_transfer *transfer, const char *favorite)
 {
-	const struct raft_peer *successor = most_up_to_date_voter(transfer->server, tie_winner);
+	const struct raft_peer *successor = most_up_to_date_voter(transfer->server, favorite);
 
 	if (successor)
 		raft_send(transfer->server, successor->name, RAFT_TIMEOUT_NOW);

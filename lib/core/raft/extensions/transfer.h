@@ -29,7 +29,7 @@ void raft_transfer_tick(struct raft_transfer *);
 void raft_transfer_peer_down(struct raft_transfer *, const char *name);
 
 /* For a leader that is about to step down: sends TimeoutNow to the most up-to-date voter, which saves an election timeout. */
-void raft_transfer_nominate(struct raft_transfer *, const char *tie_winner);
+void raft_transfer_nominate(struct raft_transfer *, const char *favorite);
 
 /* Unless the message is stale, the server must already be in the message's term, and not lead. */
 void raft_transfer_receive_timeout_now(struct raft_transfer *, const struct raft_message *);
