@@ -323,7 +323,10 @@ static bool next_probe(struct flow_sender *s, uint64_t now_ns, struct flow_outpu
 
 	if (!silence && !needs_probe(s))
 		return false;
-	s->stream.probes += silence;
+	if (silence) {
+		s->stream.probes++;
+		s->stream.probed_order = s->stream.order;
+	}
 	output_fragment(s, (struct flow_fragment){}, now_ns, out);
 	return true;
 }

@@ -191,6 +191,18 @@ static void cover(struct flow_stream *s, struct flow_slot *slot, struct coverage
 		c->sample.unloaded_bytes = slot->bytes;
 }
 
+/*
+ * A receiver that lacks memory or ranges replies to a probe without listing it.  Each probe causes only one repetition.  Otherwise
+ * the duplicate acknowledgments in the queue of a slow link would each cause another, and that queue would never drain.
+ */
+static void repeat_first_after_probe(struct flow_stream *s)
+{
+	struct flow_slot *first = slot_of(s, s->first);
+
+	if (first->state == FLOW_IN_FLIGHT && first->order <= s->probed_order)
+		mark_lost(s, first);
+}
+
 unsigned flow_stream_ack(struct flow_stream *s, const struct flow_ack *ack, uint64_t now_ns)
 {
 	struct coverage c = { .sample.first_sent_ns = UINT64_MAX };
@@ -201,9 +213,8 @@ unsigned flow_stream_ack(struct flow_stream *s, const struct flow_ack *ack, uint
 		for (uint64_t seq = MAX(ack->range[i].first, s->first); seq <= ack->range[i].last && seq < s->next; seq++)
 			cover(s, slot_of(s, seq), &c, now_ns);
 	if (!c.sample.bytes) {
-		/* A receiver that lacks memory or ranges replies to a probe without listing it. */
-		if (s->probes && flow_stream_span(s) && ack->next == s->first && slot_of(s, s->first)->state == FLOW_IN_FLIGHT)
-			mark_lost(s, slot_of(s, s->first));
+		if (s->probes && flow_stream_span(s) && ack->next == s->first)
+			repeat_first_after_probe(s);
 		return 0;
 	}
 	s->delivered += c.sample.bytes;

@@ -37,6 +37,7 @@ struct flow_stream {
 	uint64_t silent_ns;             /* since when an acknowledgment is awaited */
 	uint64_t sent_ns;               /* of the last transmission */
 	unsigned probes;                /* since the last acknowledgment */
+	uint64_t probed_order;          /* of the last transmission before the latest of them */
 };
 
 void flow_stream_init(struct flow_stream *, struct flow *);
