@@ -63,6 +63,7 @@ struct forwarded {
 	uint64_t received_end;          /* the position of `received` in the queue, plus its length */
 	uint64_t received_ns;           /* when that was learned */
 	uint64_t refused_position;      /* in the queue, of the last request that got an error */
+	uint64_t last_admin;
 	uint64_t last_large;            /* the last request of more than PROMPT_BYTES */
 	uint64_t reported_ns;           /* when the leader last reported any request as pending */
 };
@@ -153,6 +154,8 @@ void forward_request(struct requests *r, const struct origin *from, struct wire_
 	request.needs_version_4 = from->version >= 4;
 	if (body.len > PROMPT_BYTES)
 		r->forwarded->last_large = request.number;
+	if (from->admin)
+		r->forwarded->last_admin = request.number;
 	if (!may_overtake(r, from, body) || !overtake(r, &request))
 		outbox_forward(r->outbox, &request);
 	if (r->forwarded->fields.len)
@@ -191,12 +194,24 @@ static bool keeps_order(const struct waiting *w)
 	return !w->admin && !w->keep;
 }
 
+/* An admin request may have waited long for a slow link.  The leader needs some time for its first report. */
+static void postpone_received_admins(struct requests *r, uint64_t number)
+{
+	struct forwarded *f = r->forwarded;
+
+	for (struct waiting *w = queue_front(&f->queue); w && w->key < number; w = queue_next(&f->queue, w))
+		if (!w->done && w->admin && w->key > f->received)
+			queue_postpone(&f->queue, w, r->env->now_ns + r->env->options->request_timeout_ns);
+}
+
 static void note_received(struct requests *r, struct waiting *w)
 {
 	struct forwarded *f = r->forwarded;
 
 	if (!keeps_order(w) || w->key <= f->received)
 		return;
+	if (f->last_admin > f->received && forward_is_slow(r))
+		postpone_received_admins(r, w->key);
 	f->received = w->key;
 	f->received_end = queue_position(&f->queue, w) + w->body_len;
 	f->received_ns = r->env->now_ns;
