@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 static const uint64_t PERIOD_MIN_NS = 1'000'000'000;
+static const uint64_t FLOOD_GAP_NS = 100'000'000, FLOOD_PAUSE_NS = 250'000'000;
 
 enum {
 	UNMEASURED_LIMIT = 256 << 10, LIMIT_MIN = 16 << 10,
@@ -38,6 +39,11 @@ struct series {
 	uint64_t last_ns, admitted, largest;
 };
 
+struct flood {
+	uint64_t refused_ns;            /* when a leader last refused a forwarded write */
+	uint64_t bytes, until_ns;       /* a leader announces that length until then, and a follower refuses it */
+};
+
 struct backlog {
 	uint64_t epoch, epoch_ns;
 	struct part *part;              /* at a leader: those from `first` on may be uncommitted */
@@ -52,6 +58,7 @@ struct backlog {
 	bool is_saturated, is_lossy, is_holding;
 	struct episode episode;
 	struct series series;
+	struct flood flood;
 	uint64_t peak[2], peak_number;  /* the highest measured rates in this and the previous span of PEAK_PERIODS */
 };
 
@@ -305,14 +312,27 @@ static bool fits(const struct backlog *b, uint64_t bytes)
 	return (bytes <= SHORT_BYTES || bytes > b->largest + b->largest / 16) && rest <= b->limit / 6 * 7;
 }
 
-static void refuse(struct requests *r, const struct origin *from)
+static void refuse_with(struct requests *r, const struct origin *from, uint64_t bytes, const char *text)
+{
+	struct flood *flood = &r->backlog->flood;
+	uint64_t now_ns = r->env->now_ns;
+
+	outbox_reply_unavailable(r->outbox, from, REASON_BUSY, text);
+	if (!from->forward)
+		return;
+	if (now_ns - flood->refused_ns < FLOOD_GAP_NS)
+		*flood = (struct flood){ .bytes = bytes, .until_ns = now_ns + r->env->options->heartbeat_ns };
+	flood->refused_ns = now_ns;
+}
+
+static void refuse(struct requests *r, const struct origin *from, uint64_t bytes)
 {
 	char text[200];
 
 	snprintf(text, sizeof(text), "too many writes are waiting for the %s of node '%s' to %s, at %.3g Mbit/s",
 		 r->view->leads ? "links" : "link", r->env->id, r->view->leads ? "its followers" : "the leader",
 		 (double)r->backlog->rate * 8 / 1e6);
-	outbox_reply_unavailable(r->outbox, from, REASON_BUSY, text);
+	refuse_with(r, from, bytes, text);
 }
 
 [[gnu::noinline]]
@@ -327,7 +347,7 @@ static enum backlog_verdict judge(struct requests *r, const struct origin *from,
 		return BACKLOG_ACCEPT;
 	if (backlog_is_measured(r)) {
 		b->episode.refused += bytes;
-		refuse(r, from);
+		refuse(r, from, bytes);
 		return BACKLOG_REFUSE;
 	}
 	b->is_holding = r->view->leads;
@@ -352,11 +372,11 @@ enum backlog_verdict backlog_admit(struct requests *r, const struct origin *from
 bool backlog_refuse_for_drain(struct requests *r, const struct origin *from, size_t len)
 {
 	const struct backlog *b = r->backlog;
-	uint64_t timeout_ns = r->env->options->request_timeout_ns;
+	uint64_t timeout_ns = r->env->options->request_timeout_ns, bytes = len + ENVELOPE_BYTES;
 	bool is_full;
 
-	if (r->view->throttling && !consensus_throttle_admits(r->consensus, len + ENVELOPE_BYTES, len <= SHORT_BYTES)) {
-		outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "the leader limits writes until the target of a transfer has caught up");
+	if (r->view->throttling && !consensus_throttle_admits(r->consensus, bytes, len <= SHORT_BYTES)) {
+		refuse_with(r, from, bytes, "the leader limits writes until the target of a transfer has caught up");
 		return true;
 	}
 	if (len <= SHORT_BYTES)
@@ -365,13 +385,38 @@ bool backlog_refuse_for_drain(struct requests *r, const struct origin *from, siz
 		is_full = b->bytes + held_bytes(r) > link_bytes_in(b->rate, timeout_ns / 5);
 	if (!is_full || !(backlog_is_measured(r) || backlog_is_overloaded(r)))
 		return false;
-	refuse(r, from);
+	refuse(r, from, bytes);
 	return true;
 }
 
 bool backlog_is_holding(const struct requests *r)
 {
 	return r->backlog->is_holding;
+}
+
+/* --- Floods --- */
+
+uint64_t backlog_flood_bytes(const struct requests *r)
+{
+	return r->env->now_ns < r->backlog->flood.until_ns && r->view->leads ? r->backlog->flood.bytes : 0;
+}
+
+void backlog_note_flood(struct requests *r, uint64_t bytes)
+{
+	follow_epoch(r);
+	r->backlog->flood = (struct flood){ .bytes = bytes, .until_ns = r->env->now_ns + FLOOD_PAUSE_NS };
+}
+
+/* Clearly shorter or longer writes still go to the leader, which has extra room for them. */
+bool backlog_refuse_flood(struct requests *r, const struct origin *from, size_t len)
+{
+	const struct flood *flood = &r->backlog->flood;
+	uint64_t bytes = len + ENVELOPE_BYTES;
+
+	if (r->env->now_ns >= flood->until_ns || bytes < flood->bytes / 2 || bytes > flood->bytes + flood->bytes / 16)
+		return false;
+	outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "too many writes are waiting for the links of the leader to its followers");
+	return true;
 }
 
 /* --- Queries --- */

@@ -80,7 +80,7 @@ static void forward_unless_full(struct requests *r, const struct origin *from, s
 		forward_request(r, from, body);
 	else if (outbox_forward_excess(r->outbox, r->view->leader) > tolerated)
 		outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "too many requests" WIRE_BUSY ": its link to the leader is full");
-	else if (backlog_admit(r, from, body.len) == BACKLOG_ACCEPT)
+	else if (!backlog_refuse_flood(r, from, body.len) && backlog_admit(r, from, body.len) == BACKLOG_ACCEPT)
 		forward_request(r, from, body);
 }
 

@@ -208,6 +208,7 @@ static void put_links(struct requests *r, const char *dest, struct buf *message)
 	if (has_result)
 		put_result(r, message);
 	slow_leader_put_survey(r, dest, message);
+	wire_put_unless_zero(message, "flood", backlog_flood_bytes(r));
 	if (r->view->draining)
 		buf_puts(message, ",\"draining\":true");
 	if (is_slow)
@@ -222,22 +223,25 @@ static void put_links(struct requests *r, const char *dest, struct buf *message)
 
 void requests_put_links(struct requests *r, const char *dest, struct buf *message)
 {
-	if (r->follower_links->purpose || r->view->gave_way_ns || r->view->draining || slow_leader_surveys(r))
+	if (r->follower_links->purpose || r->view->gave_way_ns || r->view->draining || slow_leader_surveys(r) || backlog_flood_bytes(r))
 		put_links(r, dest, message);
 }
 
 [[gnu::noinline]]
 static void read_links(struct requests *r, const struct wire_line *line, const struct wire_value *links)
 {
-	enum { SLOW, DRAINING, SURVEY, RATE, FAST, ROUND_TRIP, FIELDS };
+	enum { SLOW, FLOOD, DRAINING, SURVEY, RATE, FAST, ROUND_TRIP, FIELDS };
 	struct wire_value field[FIELDS] = {};
 	struct reported_result result = { .fast = &field[FAST] };
+	uint64_t flood_bytes;
 
 	if (line->in_reply_to.kind || !consensus_is_same_cluster(r->consensus, line))
 		return;
 	if (links->kind == WIRE_OTHER && *links->json.p == '{')
-		wire_body(WIRE_NAMES("slow", "draining", "survey", "rate", "fast", "round_trip_ms"), links->json, field);
+		wire_body(WIRE_NAMES("slow", "flood", "draining", "survey", "rate", "fast", "round_trip_ms"), links->json, field);
 	consensus_note_slow(r->consensus, line->src, wire_true(&field[SLOW]));
+	if (wire_u64(&field[FLOOD], &flood_bytes) && wire_text_is(line->src, r->view->leader))
+		backlog_note_flood(r, flood_bytes);
 	if (wire_true(&field[DRAINING]) && wire_text_is(line->src, r->view->leader)) {
 		await_election(r);
 		return;
