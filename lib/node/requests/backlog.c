@@ -2,6 +2,7 @@
 #include "lib/node/requests/backlog.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
+#include "lib/node/keys/batch.h"
 #include "lib/node/requests/write.h"
 
 #include <stdio.h>
@@ -22,6 +23,7 @@ enum {
 /* Consecutive entries.  A part ends with the entry that fills it. */
 struct part {
 	uint64_t last_index, bytes;
+	uint64_t largest;               /* an estimate of its largest write: its bytes, but of a long batch only one write */
 };
 
 struct episode {
@@ -95,12 +97,17 @@ void backlog_add_entries(struct requests *r, uint64_t first_index, const struct 
 	follow_epoch(r);
 	drop_committed(b, r->view->commit);
 	for (size_t i = 0; i < count; i++) {
+		uint64_t bytes = entry[i].len + ENVELOPE_BYTES;
+		struct part *part;
+
 		if (!b->count || b->part[b->count - 1].bytes >= PART_BYTES) {
 			MUST_RESERVE(b->part, b->room, b->count + 1);
-			b->part[b->count++].bytes = 0;
+			b->part[b->count++] = (struct part){};
 		}
-		b->part[b->count - 1].last_index = first_index + i;
-		b->part[b->count - 1].bytes += entry[i].len + ENVELOPE_BYTES;
+		part = &b->part[b->count - 1];
+		part->last_index = first_index + i;
+		part->bytes += bytes;
+		part->largest += bytes > PART_BYTES ? bytes / batch_count(entry[i]) : bytes;
 	}
 }
 
@@ -157,7 +164,7 @@ static bool sample_followers(struct requests *r)
 	drop_committed(b, r->view->commit);
 	for (size_t i = b->first; i < b->count; i++) {
 		b->bytes += b->part[i].bytes;
-		b->largest = later(b->largest, b->part[i].bytes);
+		b->largest = later(b->largest, b->part[i].largest);
 	}
 	return true;
 }

@@ -18,7 +18,7 @@
 
 #include <stdlib.h>
 
-enum { MEASURED_TIMEOUTS = 4 };
+enum { CONGESTED_TIMEOUTS = 4 };
 enum { BUSY_ENTRIES = 64 };             /* links that commit this many entries during a round have room for heartbeats */
 
 struct round_trip {
@@ -86,7 +86,7 @@ static void turn(struct requests *r)
 		return;
 	}
 	is_overdue = entry_is_overdue(r);
-	if (r->env->now_ns - t->since_ns <= (backlog_is_measured(r) ? MEASURED_TIMEOUTS : 1) * r->env->options->election_max_ns)
+	if (r->env->now_ns - t->since_ns <= (backlog_mean_rate(r) ? CONGESTED_TIMEOUTS : 1) * r->env->options->election_max_ns)
 		return;
 	if (t->round <= later(r->view->confirmed_round, r->view->lost_round)) {
 		if (!is_overdue)

@@ -284,8 +284,8 @@ static bool cause_persists(const struct requests *r)
 {
 	const struct survey *v = &r->slow_leader->survey;
 
-	if (!v->is_for_own_links)
-		return has_complaint(r);
+	if (!v->is_for_own_links && has_complaint(r))
+		return true;
 	return backlog_is_overloaded(r) && backlog_mean_rate(r) <= v->rate / 8 * 7;
 }
 
