@@ -1,6 +1,8 @@
 /* The theme on_unequal: the settings of a seed that has the stage of unequal.h. Its features exist in no other theme. */
 #include "tests/node/search/unequal.h"
 
+#include <sys/param.h>
+
 /* Name and percentage. */
 #define UNEQUAL_FEATURES(X) \
 	X(weak_uplink, 65) X(shared_uplink, 35) X(weak_disk, 20) X(weak_memory, 20) X(weak_volume, 15) X(equal_links, 10) \
@@ -133,6 +135,14 @@ static void draw_room(struct buf *plan)
 
 /* --- The load --- */
 
+/* With their writes waiting, a slow uplink is behind by at most 0.3 s or at least 1 s. */
+static uint64_t draw_clients(uint64_t link_kbit, uint64_t bytes)
+{
+	uint64_t clients = DRAW(2, 4, 16), write_ms = bytes * 8 / link_kbit;
+
+	return clients * write_ms <= 300 ? clients : MAX(clients, 1000 / write_ms + 1);
+}
+
 /* A sustained load is far above or far below the capacity of a slow uplink, so that the right decision is clear. */
 static void draw_load(uint64_t link_kbit)
 {
@@ -148,7 +158,7 @@ static void draw_load(uint64_t link_kbit)
 	draw_put("load_bytes", bytes);
 	draw_put("load_kbit", link_kbit * (has.light_load ? 25 : DRAW(130, 160, 160, 250)) / 100);
 	draw_put("load_keys", lacks_room && bytes <= 20000 ? 12 : 2);
-	draw_put("load_clients", has.closed_loop ? DRAW(2, 4, 16) : 0);
+	draw_put("load_clients", has.closed_loop ? draw_clients(link_kbit, bytes) : 0);
 }
 
 /* The load outlasts the longest outage, and in some seeds the first two backoffs of a preferred node. */
