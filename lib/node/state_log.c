@@ -158,6 +158,16 @@ static void watch_quorum(struct node *n, uint64_t since_ns)
 	put_names(l, "; no reply from ", voters & ~heard);
 }
 
+/* The other causes, such as a lack of memory, have their own warning. */
+static const char *transfer_cause(const struct node *n)
+{
+	if (n->signal)
+		return " before shutdown";
+	if (consensus_transfers_for_disk(n->consensus))
+		return " because the disk is stalled";
+	return consensus_transfers_on_request(n->consensus) ? " on request" : "";
+}
+
 static void log_step_down(struct node *n, const struct stepped *s)
 {
 	const struct member *self = members_find(&n->state_log->members, n->env.id);
@@ -181,8 +191,7 @@ static void log_step_down(struct node *n, const struct stepped *s)
 	} else if (requests_transfers_for_priority(n->requests)) {
 		buf_puts(b, "leadership was transferred to a node with a higher priority");
 	} else if (view(n)->transferring) {
-		buf_printf(b, "leadership was transferred %s", n->signal ? "before shutdown" :
-			   consensus_transfers_for_disk(n->consensus) ? "because the disk is stalled" : "on request");
+		buf_printf(b, "leadership was transferred%s", transfer_cause(n));
 	} else {
 		buf_printf(b, "'%s' reported a higher %s", s->peer, n->env.options->protocol->term_name);
 	}

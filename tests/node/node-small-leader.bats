@@ -25,6 +25,7 @@ assert_handovers() {
 	run_nodes 4s 1G 1G 32M
 	assert_reply 3000 .type write_ok
 	assert_handovers 1
+	assert grep -q "'n3' .* stepped down: leadership was transferred$" log
 }
 
 @test "a leader without room for the peak of a transaction hands over, and that transaction succeeds" {

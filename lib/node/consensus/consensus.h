@@ -154,6 +154,8 @@ static inline bool consensus_transfer(struct consensus *consensus, const char *n
 
 /* The same for a client's request.  Such a transfer throttles the writes if its target lags far behind: see drain.h. */
 const struct outcome *consensus_request_transfer(struct consensus *, const char *name);
+/* During a transfer: true if a client has requested it. */
+bool consensus_transfers_on_request(const struct consensus *);
 /* While the view is throttling: true if a write of this size may be proposed. */
 bool consensus_throttle_admits(struct consensus *, size_t bytes, bool is_short);
 

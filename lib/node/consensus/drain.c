@@ -86,6 +86,11 @@ bool consensus_throttle_admits(struct consensus *c, size_t bytes, bool is_short)
 
 /* --- Draining --- */
 
+static bool may_throttle(const struct drain *d)
+{
+	return d->is_requested && *d->target;
+}
+
 /* If the commit has taken long, the disks may be slow, and the target gets as long for its own flush. */
 static bool catches_up(struct consensus *c, struct target_progress p)
 {
@@ -98,11 +103,11 @@ static bool catches_up(struct consensus *c, struct target_progress p)
 		return earlier(p.idle_ns, c->env->now_ns - d->started_ns) < options->request_timeout_ns;
 	if (p.idle_ns >= later(options->election_max_ns, d->committed_ns - d->started_ns))
 		return false;
-	if (c->view.draining && d->is_requested && !d->throttled_ns && !arrives_by(c, p, c->env->now_ns + options->request_timeout_ns / 2)) {
+	if (c->view.draining && may_throttle(d) && !d->throttled_ns && !arrives_by(c, p, c->env->now_ns + options->request_timeout_ns / 2)) {
 		d->throttled_ns = c->env->now_ns;
 		return throttle(c, p);
 	}
-	return (d->is_requested && !c->view.draining) || arrives_by(c, p, d->committed_ns + options->request_timeout_ns);
+	return (may_throttle(d) && !c->view.draining) || arrives_by(c, p, d->committed_ns + options->request_timeout_ns);
 }
 
 static enum target_state observe_target(struct consensus *c)

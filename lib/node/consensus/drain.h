@@ -20,7 +20,7 @@
 struct drain {
 	char target[WIRE_NAME_BYTES_MAX + 1];   /* "": the best follower */
 	bool is_allowed;                /* the running transfer has had no drain yet */
-	bool is_requested;              /* it may throttle */
+	bool is_requested;              /* by a client */
 	uint64_t throttled_ns;          /* when that has started, or 0 */
 	uint64_t write_rate;            /* the bytes per second for long writes, and as many for short ones */
 	uint64_t paid_ns[2];            /* when the admitted writes of those two kinds will have used up that rate */

@@ -187,7 +187,11 @@ const struct outcome *consensus_request_transfer(struct consensus *c, const char
 {
 	const struct outcome *outcome = consensus_try_transfer(c, name);
 
-	if (!outcome->refused && *name)
-		c->drain.is_requested = true;
+	c->drain.is_requested |= !outcome->refused;
 	return outcome;
+}
+
+bool consensus_transfers_on_request(const struct consensus *c)
+{
+	return c->drain.is_requested;
 }
