@@ -92,6 +92,21 @@ count_replies() {
 	assert_equal "$(last_status n1 .keys)" "$(($(count_replies write_ok) + 1))"
 }
 
+@test "a follower refuses most of a flood itself, and still forwards a small write" {
+	{ writes 5000 20 600 n2 3000; writes 5001 20 600 n1 3000; small_write 15002 n2; } | in_order | simulate 25000 "${ALL_SLOW[@]}"
+	assert [ "$(count_replies 'links of the leader')" -gt "$(count_replies '^{"src":"n2".*links of node')" ]
+	assert_equal "$(last_status n1 .keys)" "$(($(count_replies write_ok) + 1))"
+	assert_equal "$(reply 15002)" write_ok
+	assert_no_election n1 n2 n3
+}
+
+@test "a series of large writes with breaks counts as an overload, but a few rare ones do not" {
+	writes 5000 5000 4 n1 400000 | simulate 25000 "${SLOW_UPLINK[@]}"
+	assert_equal "$(elections)" 1
+	writes 5000 10000 4 n1 400000 | simulate 40000 "${SLOW_UPLINK[@]}"
+	assert_no_election n1 n2 n3
+}
+
 @test "a burst on idle slow links is limited too" {
 	writes 5000 1 200 n1 20000 | simulate 11000 "${ALL_SLOW[@]}"
 	assert_equal "$(($(count_replies '"busy"') + $(count_replies write_ok)))" 200

@@ -223,15 +223,20 @@ static bool may_join(struct requests *r, struct waiting *w, const char *name)
 	return false;
 }
 
+/* A new leader gets as much time as for any forwarded request. */
+static struct origin with_new_deadline(const struct requests *r, struct origin from)
+{
+	from.deadline_ns = r->env->now_ns + r->env->options->request_timeout_ns;
+	from.postponed_ns = 0;
+	return from;
+}
+
 /* Another node leads now. */
 static void pass_to_leader(struct requests *r, struct waiting *w, const char *name)
 {
-	struct origin from = waiting_origin(w);
+	struct origin from = with_new_deadline(r, waiting_origin(w));
 	struct buf b = { 0 };
 
-	/* The new leader gets as much time as for any forwarded request. */
-	from.deadline_ns = r->env->now_ns + r->env->options->request_timeout_ns;
-	from.postponed_ns = 0;
 	buf_printf(&b, "{\"type\":\"%s\"", kinds[kind_of(w)].type);
 	if (*name) {
 		buf_puts(&b, kind_of(w) == ADMIN_TRANSFER ? ",\"to\":" : ",\"node\":");
@@ -250,10 +255,8 @@ static void pass_to_leader(struct requests *r, struct waiting *w, const char *na
 
 void admin_confirm_own_election(struct requests *r, const struct origin *origin, struct wire_text body)
 {
-	struct origin from = *origin;
+	struct origin from = with_new_deadline(r, *origin);
 
-	from.deadline_ns = r->env->now_ns + r->env->options->request_timeout_ns;
-	from.postponed_ns = 0;
 	preference_hold(r);
 	read_barrier(r, WAIT_CLASS_admin, &from, body);
 }

@@ -3,13 +3,13 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/keys/batch.h"
+#include "lib/node/requests/flood.h"
 #include "lib/node/requests/write.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 static const uint64_t PERIOD_MIN_NS = 1'000'000'000;
-static const uint64_t FLOOD_GAP_NS = 100'000'000, FLOOD_PAUSE_NS = 250'000'000;
 
 enum {
 	UNMEASURED_LIMIT = 256 << 10, LIMIT_MIN = 16 << 10,
@@ -41,11 +41,6 @@ struct series {
 	uint64_t last_ns, admitted, largest;
 };
 
-struct flood {
-	uint64_t refused_ns;            /* when a leader last refused a forwarded write */
-	uint64_t bytes, until_ns;       /* a leader announces that length until then, and a follower refuses it */
-};
-
 struct backlog {
 	uint64_t epoch, epoch_ns;
 	struct part *part;              /* at a leader: those from `first` on may be uncommitted */
@@ -60,7 +55,6 @@ struct backlog {
 	bool is_saturated, is_lossy, is_holding;
 	struct episode episode;
 	struct series series;
-	struct flood flood;
 	uint64_t peak[2], peak_number;  /* the highest measured rates in this and the previous span of PEAK_PERIODS */
 };
 
@@ -319,27 +313,21 @@ static bool fits(const struct backlog *b, uint64_t bytes)
 	return (bytes <= SHORT_BYTES || bytes > b->largest + b->largest / 16) && rest <= b->limit / 6 * 7;
 }
 
-static void refuse_with(struct requests *r, const struct origin *from, uint64_t bytes, const char *text)
+static void refuse_with(struct requests *r, const struct origin *from, size_t len, const char *text)
 {
-	struct flood *flood = &r->backlog->flood;
-	uint64_t now_ns = r->env->now_ns;
-
 	outbox_reply_unavailable(r->outbox, from, REASON_BUSY, text);
-	if (!from->forward)
-		return;
-	if (now_ns - flood->refused_ns < FLOOD_GAP_NS)
-		*flood = (struct flood){ .bytes = bytes, .until_ns = now_ns + r->env->options->heartbeat_ns };
-	flood->refused_ns = now_ns;
+	if (from->forward)
+		flood_note_refusal(r, len);
 }
 
-static void refuse(struct requests *r, const struct origin *from, uint64_t bytes)
+static void refuse(struct requests *r, const struct origin *from, size_t len)
 {
 	char text[200];
 
 	snprintf(text, sizeof(text), "too many writes are waiting for the %s of node '%s' to %s, at %.3g Mbit/s",
 		 r->view->leads ? "links" : "link", r->env->id, r->view->leads ? "its followers" : "the leader",
 		 (double)r->backlog->rate * 8 / 1e6);
-	refuse_with(r, from, bytes, text);
+	refuse_with(r, from, len, text);
 }
 
 [[gnu::noinline]]
@@ -354,7 +342,7 @@ static enum backlog_verdict judge(struct requests *r, const struct origin *from,
 		return BACKLOG_ACCEPT;
 	if (backlog_is_measured(r)) {
 		b->episode.refused += bytes;
-		refuse(r, from, bytes);
+		refuse(r, from, bytes - ENVELOPE_BYTES);
 		return BACKLOG_REFUSE;
 	}
 	b->is_holding = r->view->leads;
@@ -379,11 +367,11 @@ enum backlog_verdict backlog_admit(struct requests *r, const struct origin *from
 bool backlog_refuse_for_drain(struct requests *r, const struct origin *from, size_t len)
 {
 	const struct backlog *b = r->backlog;
-	uint64_t timeout_ns = r->env->options->request_timeout_ns, bytes = len + ENVELOPE_BYTES;
+	uint64_t timeout_ns = r->env->options->request_timeout_ns;
 	bool is_full;
 
-	if (r->view->throttling && !consensus_throttle_admits(r->consensus, bytes, len <= SHORT_BYTES)) {
-		refuse_with(r, from, bytes, "the leader limits writes until the target of a transfer has caught up");
+	if (r->view->throttling && !consensus_throttle_admits(r->consensus, len + ENVELOPE_BYTES, len <= SHORT_BYTES)) {
+		refuse_with(r, from, len, "the leader limits writes until the target of a transfer has caught up");
 		return true;
 	}
 	if (len <= SHORT_BYTES)
@@ -392,38 +380,13 @@ bool backlog_refuse_for_drain(struct requests *r, const struct origin *from, siz
 		is_full = b->bytes + held_bytes(r) > link_bytes_in(b->rate, timeout_ns / 5);
 	if (!is_full || !(backlog_is_measured(r) || backlog_is_overloaded(r)))
 		return false;
-	refuse(r, from, bytes);
+	refuse(r, from, len);
 	return true;
 }
 
 bool backlog_is_holding(const struct requests *r)
 {
 	return r->backlog->is_holding;
-}
-
-/* --- Floods --- */
-
-uint64_t backlog_flood_bytes(const struct requests *r)
-{
-	return r->env->now_ns < r->backlog->flood.until_ns && r->view->leads ? r->backlog->flood.bytes : 0;
-}
-
-void backlog_note_flood(struct requests *r, uint64_t bytes)
-{
-	follow_epoch(r);
-	r->backlog->flood = (struct flood){ .bytes = bytes, .until_ns = r->env->now_ns + FLOOD_PAUSE_NS };
-}
-
-/* Clearly shorter or longer writes still go to the leader, which has extra room for them. */
-bool backlog_refuse_flood(struct requests *r, const struct origin *from, size_t len)
-{
-	const struct flood *flood = &r->backlog->flood;
-	uint64_t bytes = len + ENVELOPE_BYTES;
-
-	if (r->env->now_ns >= flood->until_ns || bytes < flood->bytes / 2 || bytes > flood->bytes + flood->bytes / 16)
-		return false;
-	outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "too many writes are waiting for the links of the leader to its followers");
-	return true;
 }
 
 /* --- Queries --- */

@@ -5,7 +5,6 @@
  *     backlog         at a leader, the uncommitted entries; at a follower, the forwarded requests that have not left yet
  *     congested       data waits for the link to the leader, or for a link to each possible quorum
  *     episode         a time in which the links are congested without a break of a period
- *     flood           forwarded writes that the leader refuses in quick succession; their replies would take much of a slow link
  *     period          the time that it takes to measure the links: one second, or the longest election timeout
  *
  * The limit is what the links deliver in three quarters of a request timeout, and applies only while they are congested.  In the
@@ -33,12 +32,6 @@ bool backlog_refuse_for_drain(struct requests *, const struct origin *, size_t l
 bool backlog_is_holding(const struct requests *);
 /* The leader has proposed these entries. */
 void backlog_add_entries(struct requests *, uint64_t first_index, const struct wire_text *, size_t count);
-
-/* At a leader: the length of the writes of a flood, which it announces to its followers, or 0. */
-uint64_t backlog_flood_bytes(const struct requests *);
-/* At a follower: after that announcement, it briefly refuses such writes itself.  The second returns true if it has done so. */
-void backlog_note_flood(struct requests *, uint64_t bytes);
-bool backlog_refuse_flood(struct requests *, const struct origin *, size_t len);
 
 /* The bytes per second that the links deliver.  A brief stall of congested links does not lower it. */
 uint64_t backlog_rate(const struct requests *);

@@ -10,6 +10,7 @@
 #include "lib/node/keys/demand.h"
 #include "lib/node/requests/backlog.h"
 #include "lib/node/requests/duplicate.h"
+#include "lib/node/requests/flood.h"
 #include "lib/node/requests/forward.h"
 #include "lib/node/requests/handover.h"
 #include "lib/node/requests/lease.h"
@@ -80,7 +81,7 @@ static void forward_unless_full(struct requests *r, const struct origin *from, s
 		forward_request(r, from, body);
 	else if (outbox_forward_excess(r->outbox, r->view->leader) > tolerated)
 		outbox_reply_unavailable(r->outbox, from, REASON_BUSY, "too many requests" WIRE_BUSY ": its link to the leader is full");
-	else if (!backlog_refuse_flood(r, from, body.len) && backlog_admit(r, from, body.len) == BACKLOG_ACCEPT)
+	else if (!flood_refuse(r, from, body.len) && backlog_admit(r, from, body.len) == BACKLOG_ACCEPT)
 		forward_request(r, from, body);
 }
 

@@ -3,6 +3,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
 #include "lib/node/requests/backlog.h"
+#include "lib/node/requests/flood.h"
 #include "lib/node/requests/link_probe.h"
 #include "lib/node/requests/readiness.h"
 #include "lib/node/requests/slow_leader.h"
@@ -208,7 +209,7 @@ static void put_links(struct requests *r, const char *dest, struct buf *message)
 	if (has_result)
 		put_result(r, message);
 	slow_leader_put_survey(r, dest, message);
-	wire_put_unless_zero(message, "flood", backlog_flood_bytes(r));
+	wire_put_unless_zero(message, "flood", flood_announced_len(r));
 	if (r->view->draining)
 		buf_puts(message, ",\"draining\":true");
 	if (is_slow)
@@ -223,7 +224,7 @@ static void put_links(struct requests *r, const char *dest, struct buf *message)
 
 void requests_put_links(struct requests *r, const char *dest, struct buf *message)
 {
-	if (r->follower_links->purpose || r->view->gave_way_ns || r->view->draining || slow_leader_surveys(r) || backlog_flood_bytes(r))
+	if (r->follower_links->purpose || r->view->gave_way_ns || r->view->draining || slow_leader_surveys(r) || flood_announced_len(r))
 		put_links(r, dest, message);
 }
 
@@ -233,15 +234,15 @@ static void read_links(struct requests *r, const struct wire_line *line, const s
 	enum { SLOW, FLOOD, DRAINING, SURVEY, RATE, FAST, ROUND_TRIP, FIELDS };
 	struct wire_value field[FIELDS] = {};
 	struct reported_result result = { .fast = &field[FAST] };
-	uint64_t flood_bytes;
+	uint64_t flood_len;
 
 	if (line->in_reply_to.kind || !consensus_is_same_cluster(r->consensus, line))
 		return;
 	if (links->kind == WIRE_OTHER && *links->json.p == '{')
 		wire_body(WIRE_NAMES("slow", "flood", "draining", "survey", "rate", "fast", "round_trip_ms"), links->json, field);
 	consensus_note_slow(r->consensus, line->src, wire_true(&field[SLOW]));
-	if (wire_u64(&field[FLOOD], &flood_bytes) && wire_text_is(line->src, r->view->leader))
-		backlog_note_flood(r, flood_bytes);
+	if (wire_u64(&field[FLOOD], &flood_len) && wire_text_is(line->src, r->view->leader))
+		flood_receive(r, flood_len);
 	if (wire_true(&field[DRAINING]) && wire_text_is(line->src, r->view->leader)) {
 		await_election(r);
 		return;

@@ -17,7 +17,7 @@
  *     {"survey":3,"rate":166000,"fast":["n1"],        the result, from a follower; a complaint has no survey
  *      "round_trip_ms":2}
  *     {"draining":true}                               from a leader that drains its backlog; the probes stop
- *     {"flood":1590}                                  from a leader that refuses many forwarded writes of this length (backlog.h)
+ *     {"flood":1590}                                  from a leader that refuses many forwarded writes of this length (flood.h)
  *     {"slow":true}                                   from a slow node, beside any of the others
  *
  * Invariant: while no link is overloaded and no leader drains, this module adds nothing to a message and starts no transfer.

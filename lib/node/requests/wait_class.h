@@ -35,6 +35,7 @@
 	X(rounds) \
 	X(round_trip) \
 	X(delay_watch) \
+	X(flood) \
 	X(backlog) \
 	X(link_probe) \
 	X(slow_replies) \
