@@ -59,7 +59,7 @@ static bool may_give_way(const struct node *n)
 
 /*
  * Until a leader has measured a link, its first window can delay the heartbeats. If the link was fast until then, the window
- * may also hold an unfragmented value and up to a second of the load.
+ * may also hold an unfragmented value and up to a second of the load. A new leader measures nothing before the next value arrives.
  */
 bool unequal_has_unmeasured_links(const struct node *n)
 {
@@ -68,6 +68,8 @@ bool unequal_has_unmeasured_links(const struct node *n)
 
 	if (since_ns == slowdown_ns)
 		in_flight_bytes += set.load_bytes + set.load_kbit * 1000 / 8;
+	else
+		since_ns += bandwidth_time_ns(set.load_bytes, set.load_kbit);
 	return n->bit & set.weak_uplink && world.now_ns <= since_ns + uplink_time_ns(in_flight_bytes) + SECOND;
 }
 
