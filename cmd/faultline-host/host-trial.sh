@@ -182,12 +182,17 @@ may_be_running() {
 	is_running || is_hidden "$run/control" || { [ -S "$run/control" ] && [ ! -w "$run/control" ]; }
 }
 
+# find_data ACTION...: finds the directory's files, and the links in place of the node's segments, snapshots and manifest.
+find_data() {
+	find -L "$node_data" -maxdepth 1 -type f ! -name disk-reserve \
+		\( ! -xtype l -o -name '[0-9]*.log' -o -name '[0-9]*.snapshot' -o -name manifest \) "$@" 2>/dev/null
+}
+
 # Copies the node's data, if it has any.  Fails if the data is large or unreadable, or if a file vanishes meanwhile.
 copy_data() {
 	[ -d "$node_data" ] || return 0
-	size=$(du -s -k -L --exclude=disk-reserve -- "$node_data" 2>/dev/null) && [ "${size%%[!0-9]*}" -le $copy_kib_max ] &&
-		mkdir "$trial/data" &&
-		find -L "$node_data" -maxdepth 1 -type f ! -name disk-reserve -exec cp -t "$trial/data" -- {} + 2>/dev/null
+	size=$(find_data -printf '%k\n' | awk '{ sum += $1 } END { printf "%.0f", sum }') && [ "$size" -le $copy_kib_max ] &&
+		mkdir "$trial/data" && find_data -exec cp -t "$trial/data" -- {} +
 }
 
 # In place of a copy, creates an empty log with the protocol, the name and the initial members of the node's data.

@@ -101,6 +101,7 @@ three=('host n2 127.0.0.2' 'host n3 127.0.0.3')
 	mkdir -p data/n1
 	raft-node --id n1 --nodes n1 --data elsewhere </dev/null
 	ln -sr elsewhere/* data/n1
+	ln -s missing data/n1/dangling
 	silent
 	checked 2 "'$PWD/data/n1' belongs to raft node n1" 'node paxos-node'
 }

@@ -18,10 +18,11 @@ linked_cluster() {
 	mv n2 elsewhere && mkdir n2 && ln -sr elsewhere/* n2
 }
 
-@test "--new-cluster-may-lose-writes copies the contents of linked files, and skips a dangling link" {
+@test "--new-cluster-may-lose-writes copies the contents of linked files, and skips other links" {
 	linked_cluster
 	cp -r elsewhere before
 	ln -s missing n2/dangling
+	echo mine >notes && ln -s ../notes n2/notes
 	run -0 "$NODE" --id n2 --data n2 --new-cluster-may-lose-writes
 	diff -r -x lock -x 'disk-reserve*' before n2.old
 	assert_equal "$(find n2.old -type l)" ''

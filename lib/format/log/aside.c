@@ -32,11 +32,16 @@ struct visit {
 	int rc;
 };
 
+bool aside_is_data_file(const char *name)
+{
+	return store_segment_number(name) || store_snapshot_index(name, ".snapshot") || !strcmp(name, STORE_MANIFEST_NAME);
+}
+
 static void visit_name(void *ctx, const char *name)
 {
 	struct visit *v = ctx;
 
-	if (!v->rc && (store_segment_number(name) || store_snapshot_index(name, ".snapshot") || !strcmp(name, STORE_MANIFEST_NAME)))
+	if (!v->rc && aside_is_data_file(name))
 		v->rc = v->file(v, name);
 }
 

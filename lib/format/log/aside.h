@@ -44,6 +44,8 @@ struct aside_place {
 
 /* The directory at this path need not be locked. */
 struct aside_place aside_locate(const char *path);
+/* True for the name of a segment, a snapshot or the manifest. */
+bool aside_is_data_file(const char *name);
 
 /* Reports a file or a subdirectory that was deleted for lack of room. */
 typedef void aside_deleted_fn(const char *directory, const char *name);

@@ -79,12 +79,12 @@ static void remove_files(const char *dir)
 		cannot("read", dir);
 }
 
-/* Follows a symbolic link.  The node has loaded its files, so a link that leads nowhere is not one that it needs. */
+/* Follows a symbolic link only in place of the node's data.  The node has loaded that, so it needs no link that leads nowhere. */
 static bool is_regular_file(int dir, const char *name)
 {
 	struct stat st;
 
-	if (!fstatat(dir, name, &st, 0))
+	if (!fstatat(dir, name, &st, aside_is_data_file(name) ? 0 : AT_SYMLINK_NOFOLLOW))
 		return S_ISREG(st.st_mode);
 	if (errno != ENOENT && errno != ENOTDIR && errno != ELOOP && errno != EACCES)
 		cannot("read", name);
