@@ -48,6 +48,14 @@ static uint64_t end_of(const struct call *c)
 	return c->reply && code_of(c->reply) != TIMEOUT ? c->replied_ns : NEVER;
 }
 
+/* A leader that knows a slow node chooses the target of a request without one. */
+static bool may_cause(const struct call *c, const struct hand_over *h)
+{
+	const json_t *to = field(c->request, "to");
+
+	return has_type(c->request, "transfer") && (!to || !strcmp(string_of(to), h->to));
+}
+
 /*
  * A request starts at most one transfer, or two requests could undo each other for ever. Taking the request that ends
  * first as the cause leaves most of them for later transfers.
@@ -59,8 +67,7 @@ static void judge_hand_over(const struct hand_over *h)
 	for (size_t i = 0; i < call_count && calls[i]->sent_ns <= h->ns; i++) {
 		struct call *c = calls[i];
 
-		if (has_type(c->request, "transfer") && !strcmp(string_of(field(c->request, "to")), h->to) &&
-		    !c->transferred && end_of(c) >= h->ns && (!cause || end_of(c) < end_of(cause)))
+		if (may_cause(c, h) && !c->transferred && end_of(c) >= h->ns && (!cause || end_of(c) < end_of(cause)))
 			cause = c;
 	}
 	if (cause)
