@@ -100,6 +100,29 @@ count_replies() {
 	assert_no_election n1 n2 n3
 }
 
+@test "a flood at one follower starves neither the short writes there nor the rare ones at another" {
+	{
+		writes 5000 20 600 n2 1800
+		writes 5003 10 1200 n1 1800
+		writes 12001 400 10 n2 900
+		writes 12002 400 10 n3 1800
+	} | in_order | simulate 25000 "${ALL_SLOW[@]}"
+	assert [ "$(count_replies 'links of the leader')" -gt 100 ]
+	assert_equal "$(count_replies 'links of the leader.*"in_reply_to":[0-9]*0[12]}')" 0
+}
+
+@test "with equally slow links and load at all nodes, the target of a transfer stays the leader" {
+	{
+		request 4500 n1 '"type":"transfer","to":"n3"'
+		writes 6000 150 120 n1 20000
+		writes 6050 150 120 n2 20000
+		writes 6100 150 120 n3 20000
+		writes 5007 500 36 n1 1
+		request 12001 n2 '"type":"transfer","to":"n1"'
+	} | in_order | simulate 24000 "${ALL_SLOW[@]}"
+	assert_equal "$(reply 12001) $(elections)" 'transfer_ok 2'
+}
+
 @test "a series of large writes with breaks counts as an overload, but a few rare ones do not" {
 	writes 5000 5000 4 n1 400000 | simulate 25000 "${SLOW_UPLINK[@]}"
 	assert_equal "$(elections)" 1

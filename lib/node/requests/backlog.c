@@ -246,6 +246,7 @@ bool backlog_is_measured(const struct requests *r)
 	       b->episode.last_ns - b->episode.first_ns >= backlog_period_ns(r);
 }
 
+/* Links that have been full for a whole second count even before the episode is that old, as at a former follower. */
 static void track_peak(struct requests *r)
 {
 	struct backlog *b = r->backlog;
@@ -256,7 +257,7 @@ static void track_peak(struct requests *r)
 		b->peak[0] = 0;
 		b->peak_number = number;
 	}
-	if (backlog_is_measured(r))
+	if (backlog_is_measured(r) || (b->is_saturated && b->rate <= b->throughput + b->throughput / 16))
 		b->peak[0] = later(b->peak[0], b->rate);
 }
 
@@ -298,6 +299,11 @@ static uint64_t held_bytes(const struct requests *r)
 	return r->view->leads ? r->queue[WAIT_CLASS_unrouted]->bytes.len : 0;
 }
 
+bool backlog_is_short(size_t len)
+{
+	return len <= SHORT_BYTES;
+}
+
 static bool has_room_for_any(const struct backlog *b)
 {
 	return b->bytes - b->largest <= b->limit / 2;
@@ -310,7 +316,7 @@ static bool fits(const struct backlog *b, uint64_t bytes)
 
 	if (has_room_for_any(b) || rest + bytes <= b->limit || bytes >= 2 * b->largest)
 		return true;
-	return (bytes <= SHORT_BYTES || bytes > b->largest + b->largest / 16) && rest <= b->limit / 6 * 7;
+	return (backlog_is_short(bytes - ENVELOPE_BYTES) || bytes > b->largest + b->largest / 16) && rest <= b->limit / 6 * 7;
 }
 
 static void refuse_with(struct requests *r, const struct origin *from, size_t len, const char *text)
@@ -370,11 +376,11 @@ bool backlog_refuse_for_drain(struct requests *r, const struct origin *from, siz
 	uint64_t timeout_ns = r->env->options->request_timeout_ns;
 	bool is_full;
 
-	if (r->view->throttling && !consensus_throttle_admits(r->consensus, len + ENVELOPE_BYTES, len <= SHORT_BYTES)) {
+	if (r->view->throttling && !consensus_throttle_admits(r->consensus, len + ENVELOPE_BYTES, backlog_is_short(len))) {
 		refuse_with(r, from, len, "the leader limits writes until the target of a transfer has caught up");
 		return true;
 	}
-	if (len <= SHORT_BYTES)
+	if (backlog_is_short(len))
 		is_full = b->bytes > link_bytes_in(b->rate, timeout_ns / 2);
 	else
 		is_full = b->bytes + held_bytes(r) > link_bytes_in(b->rate, timeout_ns / 5);

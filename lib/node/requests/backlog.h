@@ -22,6 +22,9 @@
 
 uint64_t backlog_period_ns(const struct requests *);
 
+/* Short writes have extra room in the backlog, and their own share of a throttled link. */
+bool backlog_is_short(size_t len);
+
 enum backlog_verdict : uint8_t { BACKLOG_ACCEPT, BACKLOG_HOLD, BACKLOG_REFUSE };
 
 /* Call it before a write is proposed or forwarded.  On BACKLOG_REFUSE, the client has been sent the error.  A follower never holds. */

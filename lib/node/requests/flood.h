@@ -3,7 +3,7 @@
  *
  * A flood is a quick succession of forwarded writes that the leader refuses because of its backlog (backlog.h).  The replies would
  * take much of the link that the entries need.  So the leader announces the length of those writes in the field `links`
- * (slow_leader.h), and each follower briefly refuses writes of a similar length itself.
+ * (slow_leader.h), and each follower briefly refuses most writes of a similar length itself.
  */
 #ifndef NODE_REQUESTS_FLOOD_H
 #define NODE_REQUESTS_FLOOD_H

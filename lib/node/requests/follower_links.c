@@ -182,17 +182,25 @@ static void find_doubts(struct requests *r)
 
 /* --- Messages --- */
 
+/* The other links may have proved fast only because this node's uplink has recovered meanwhile. */
+static bool is_still_overloaded(const struct requests *r, const struct probe_result *result)
+{
+	return backlog_is_overloaded(r) && backlog_is_measured(r) && backlog_rate(r) < result->rate;
+}
+
 static void put_result(struct requests *r, struct buf *b)
 {
 	const struct probe_result *result = link_probe_result(r);
 	const struct follower_links *f = r->follower_links;
 
 	if (!result->finished_ns || r->env->now_ns - result->finished_ns >= backlog_period_ns(r) ||
-	    !(f->purpose == FOR_SURVEY || (f->purpose == FOR_COMPLAINT && result->reaches_quorum && backlog_is_overloaded(r))))
+	    !(f->purpose == FOR_SURVEY || (f->purpose == FOR_COMPLAINT && result->reaches_quorum && is_still_overloaded(r, result))))
 		return;
 	wire_put_unless_zero(b, "survey", f->purpose == FOR_SURVEY ? f->survey : 0);
 	wire_put_unless_zero(b, "rate", result->rate);
 	wire_put_unless_zero(b, "round_trip_ms", result->round_trip_ns / 1'000'000);
+	if (is_still_overloaded(r, result))
+		buf_puts(b, ",\"overloaded\":true");
 	buf_puts(b, ",\"fast\":");
 	members_put_set(b, &result->fast, UINT64_MAX);
 }
@@ -231,7 +239,7 @@ void requests_put_links(struct requests *r, const char *dest, struct buf *messag
 [[gnu::noinline]]
 static void read_links(struct requests *r, const struct wire_line *line, const struct wire_value *links)
 {
-	enum { SLOW, FLOOD, DRAINING, SURVEY, RATE, FAST, ROUND_TRIP, FIELDS };
+	enum { SLOW, FLOOD, DRAINING, SURVEY, RATE, FAST, ROUND_TRIP, OVERLOADED, FIELDS };
 	struct wire_value field[FIELDS] = {};
 	struct reported_result result = { .fast = &field[FAST] };
 	uint64_t flood_len;
@@ -239,7 +247,7 @@ static void read_links(struct requests *r, const struct wire_line *line, const s
 	if (line->in_reply_to.kind || !consensus_is_same_cluster(r->consensus, line))
 		return;
 	if (links->kind == WIRE_OTHER && *links->json.p == '{')
-		wire_body(WIRE_NAMES("slow", "flood", "draining", "survey", "rate", "fast", "round_trip_ms"), links->json, field);
+		wire_body(WIRE_NAMES("slow", "flood", "draining", "survey", "rate", "fast", "round_trip_ms", "overloaded"), links->json, field);
 	consensus_note_slow(r->consensus, line->src, wire_true(&field[SLOW]));
 	if (wire_u64(&field[FLOOD], &flood_len) && wire_text_is(line->src, r->view->leader))
 		flood_receive(r, flood_len);
@@ -251,6 +259,7 @@ static void read_links(struct requests *r, const struct wire_line *line, const s
 		return;
 	if (!wire_u64(&field[ROUND_TRIP], &result.round_trip_ms))
 		result.round_trip_ms = 0;
+	result.is_overloaded = wire_true(&field[OVERLOADED]);
 	if (field[FAST].kind && r->view->leads)
 		slow_leader_receive_result(r, line->src, &result);
 	else if (!field[FAST].kind && wire_text_is(line->src, r->view->leader) && consensus_can_forward(r->consensus))

@@ -41,6 +41,7 @@ struct slow_leader {
 	uint64_t epoch;
 	struct survey survey;
 	unsigned fruitless;             /* the surveys of the present overload */
+	unsigned turn;                  /* of the next one that asks half of the followers */
 	uint64_t next_survey_ns, pause_ns;
 	struct complaint complaint;     /* the latest */
 	char failed[WIRE_NAME_BYTES_MAX + 1];   /* the target of the last transfer, which has failed if this node still leads */
@@ -100,6 +101,8 @@ void slow_leader_receive_result(struct requests *r, struct wire_text sender, con
 		note_complaint(r, sender, result->rate, false);
 		return;
 	}
+	if (result->is_overloaded && wire_text_is(sender, s->complaint.follower) && !s->complaint.is_about_replies && v->end_ns)
+		s->complaint.received_ns = r->env->now_ns;
 	for (uint32_t i = 0; i < v->members.count && v->end_ns && result->survey == v->number && result->rate == v->rate; i++) {
 		if (!wire_text_is(sender, v->members.member[i].name))
 			continue;
@@ -158,6 +161,18 @@ static uint64_t half_of(uint64_t set, uint64_t turn)
 	return half ? half : set;
 }
 
+static uint64_t asked_in_repetition(struct slow_leader *s)
+{
+	const struct survey *v = &s->survey;
+	const struct member *complainant = members_find(&v->members, s->complaint.follower);
+
+	if (v->is_for_own_links)
+		return half_of(v->asked, s->turn++);
+	if (complainant && !s->complaint.is_about_replies && s->fruitless % 2)
+		return v->asked & UINT64_C(1) << (complainant - v->members.member);
+	return v->asked;
+}
+
 static void start_survey(struct requests *r, uint64_t rate)
 {
 	struct survey *v = &r->slow_leader->survey;
@@ -177,8 +192,8 @@ static void start_survey(struct requests *r, uint64_t rate)
 	/* The links of one uplink share it unevenly, so some of them can exceed a narrow margin by chance. */
 	if (v->is_for_own_links && has_narrow_margin(r->slow_leader))
 		v->required = v->asked;
-	if (v->is_for_own_links && r->slow_leader->fruitless)
-		v->asked = half_of(v->asked, v->number);
+	if (r->slow_leader->fruitless)
+		v->asked = asked_in_repetition(r->slow_leader);
 	v->awaited = v->asked;
 }
 
@@ -286,7 +301,7 @@ static bool cause_persists(const struct requests *r)
 
 	if (!v->is_for_own_links && has_complaint(r))
 		return true;
-	return backlog_is_overloaded(r) && backlog_mean_rate(r) <= v->rate / 8 * 7;
+	return backlog_is_overloaded(r) && backlog_mean_rate(r) <= v->rate / 8 * 7 && backlog_rate(r) < v->rate;
 }
 
 /* The leader waits for up to another period: for results that congested links delay, or for the end of a break in the load. */

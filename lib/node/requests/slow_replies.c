@@ -20,9 +20,15 @@ struct slow_replies {
 	uint64_t longest, capacity;     /* the highest since then */
 };
 
+/* The link to a follower that is down or cut off delivers nothing. */
+static bool is_full(struct flow_load load)
+{
+	return load.capacity && load.rate;
+}
+
 static bool delays_replies(const struct requests *r, struct flow_load load)
 {
-	return load.capacity && load.unsent > link_bytes_in(load.capacity, r->env->options->election_max_ns);
+	return is_full(load) && load.unsent > link_bytes_in(load.capacity, r->env->options->election_max_ns);
 }
 
 static void find_full_link(struct requests *r)
@@ -50,7 +56,7 @@ static void watch_link(struct requests *r)
 
 	if (delays_replies(r, load))
 		s->replied_ns = now_ns;
-	if (!load.capacity || now_ns - s->replied_ns > full_ns) {
+	if (!is_full(load) || now_ns - s->replied_ns > full_ns) {
 		*s->follower = '\0';
 		return;
 	}
