@@ -289,19 +289,27 @@ bool paxos_membership_gives_up(const struct paxos_membership *membership, struct
 	return p->membership.heartbeats_since_removal++ >= REMOVAL_HEARTBEATS_MAX;
 }
 
+/* This directory has returned after another one was readmitted in its place. */
+static bool is_replaced_voter(const struct paxos_server *s)
+{
+	const struct paxos_member *self = paxos_config_find(paxos_config_in_force(s), s->self.name);
+
+	return self && self->voter && self->incarnation != 0 && self->incarnation != s->options.incarnation;
+}
+
 void paxos_membership_resign(struct paxos_membership *membership)
 {
 	struct paxos_server *s = membership->server;
 	const struct paxos_peer *successor;
 
 	assert(paxos_is_leader(s));
-	if (s->self.is_voter || paxos_config_is_pending(s) || !paxos_has_recovered(s))
+	if ((s->self.is_voter && !is_replaced_voter(s)) || paxos_config_is_pending(s) || !paxos_has_recovered(s))
 		return;
 	if (s->self.is_learner && !paxos_has_role(s, PAXOS_ACCEPTOR))
 		return;
-	/* A learner that could be a voter hands over if it can, because only another leader promotes it. */
+	/* A learner that could be a voter hands over if it can, because only another leader promotes it.  So does a replaced voter. */
 	successor = paxos_transfer_best_target(s, "");
-	if (s->self.is_learner && !successor && paxos_may_campaign(s))
+	if ((s->self.is_learner || s->self.is_voter) && !successor && paxos_may_campaign(s))
 		return;
 	paxos_transfer_resign(s, successor);
 }
