@@ -18,10 +18,11 @@ static bool suffice(nodeset nodes, const struct entry *e)
 	return e->quorum2 ? have >= e->quorum2 : 2 * have + !set.paxos > count_of(e->voters);
 }
 
-/* Once the faults are over, a voter that leads hears from its quorum, however slow the disks are. */
+/* Once the faults are over and slow links have delivered their duplicates, a voter that leads hears from its quorum, however slow the disks are. */
 static void judge_resignation(const struct node *n, const struct report *report)
 {
-	uint64_t settled_ns = world.calm_ns + 4 * set.election_ms * MS + 2 * set.far_ms * MS;
+	uint64_t queue_ns = set.twice || set.echoes ? bandwidth_time_ns(32 << 10, set.rate_kbit) : 0;
+	uint64_t settled_ns = world.calm_ns + 4 * set.election_ms * MS + 2 * set.far_ms * MS + queue_ns;
 
 	if (!n->report.leads || report->leads || report->hands_over || report->epoch != n->report.epoch ||
 	    report->commit > n->report.commit || !world.ending || world.now_ns < settled_ns || n->gone || n->may_end)
