@@ -54,7 +54,7 @@ struct flow {
 	 */
 	size_t memory_bytes;
 	uint64_t retry_ns;              /* at most, between the probes to a silent peer */
-	uint64_t reorder_max_ns;        /* a fragment that others have overtaken counts as lost after at most this delay */
+	uint64_t reorder_max_ns;        /* a fragment that others have overtaken counts as lost after at most this delay; it also bounds the first probe */
 	uint64_t abandon_ns;            /* the messages to a peer that is silent for this long are dropped */
 	uint64_t next_id;               /* for streams and receivers.  Start it at a random number above 0 */
 

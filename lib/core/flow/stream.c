@@ -99,6 +99,8 @@ uint64_t flow_stream_probe_ns(const struct flow_stream *s)
 
 	if (!flow_stream_span(s))
 		return UINT64_MAX;
+	/* The mean may include a pause of either process. */
+	wait_ns = MIN(wait_ns, 2 * w->least_ns + w->flow->reorder_max_ns);
 	if (s->probes)
 		wait_ns = MIN(wait_ns << MIN(s->probes, PROBE_DOUBLINGS_MAX), retry_ns);
 	return MAX(s->sent_ns, s->silent_ns) + wait_ns;
