@@ -81,10 +81,12 @@ static uint64_t log_delivered_ns(const struct requests *r)
 	return time_of_quorum(r, &t);
 }
 
+/* A stalled follower drops the entries that arrive. */
 static uint64_t log_arrived_ns(const struct requests *r)
 {
-	return later(outbox_arrived_ns(r->outbox, r->view->leader, LANE_ENTRIES),
-		     outbox_arrived_ns(r->outbox, r->view->leader, LANE_TRANSFERS));
+	uint64_t entries_ns = space_is_stalled(r->space) ? 0 : outbox_arrived_ns(r->outbox, r->view->leader, LANE_ENTRIES);
+
+	return later(entries_ns, outbox_arrived_ns(r->outbox, r->view->leader, LANE_TRANSFERS));
 }
 
 uint64_t progress_of_log(struct requests *r)
