@@ -18,6 +18,7 @@ enum {
 	PEAK_PERIODS = 4, SERIES_PERIODS = 4,
 	DELAY_SCORE_MIN = 16, DELAY_SCORE_MAX = 26,
 	SHORT_BYTES = 1024,
+	IN_FLIGHT_BYTES = 32 << 10,     /* about what the smallest window and a value beyond it put into the network */
 };
 
 /* Consecutive entries.  A part ends with the entry that fills it. */
@@ -28,6 +29,7 @@ struct part {
 
 struct episode {
 	uint64_t first_ns, last_ns;     /* of its congested samples; 0: there is no episode */
+	uint64_t saturated_ns;          /* of the last one in which data had waited for most of a second */
 	uint64_t mean_rate;             /* over about a request timeout, so that a brief stall causes no refusal */
 	uint64_t admitted, refused;     /* bytes; the first includes the backlog at its start */
 	unsigned delay_score;           /* rises by 2 with each poll that finds a long delay, and falls by 1 with any other */
@@ -235,6 +237,8 @@ static void continue_episode(struct requests *r, bool is_congested)
 	else
 		e->mean_rate = blend(e->mean_rate, b->rate, (double)(now_ns - e->last_ns) / (double)options->request_timeout_ns);
 	e->last_ns = now_ns;
+	if (b->is_saturated)
+		e->saturated_ns = now_ns;
 	track_largest(r);
 }
 
@@ -475,6 +479,22 @@ static void turn(struct requests *r)
 	}
 }
 
+/* On very slow links, the entries in flight cause long delays even while no data waits at the leader. */
+static bool is_delayed_in_flight(struct requests *r, uint64_t delay_ns)
+{
+	struct backlog *b = r->backlog;
+	const struct episode *e = &b->episode;
+	uint64_t tolerated = link_bytes_in(e->mean_rate, delay_ns), bytes = 0;
+
+	if (!r->view->leads || !e->saturated_ns || r->env->now_ns - e->saturated_ns > SERIES_PERIODS * backlog_period_ns(r) ||
+	    tolerated > IN_FLIGHT_BYTES)
+		return false;
+	drop_committed(b, r->view->commit);
+	for (size_t i = b->first; i < b->count; i++)
+		bytes += b->part[i].bytes;
+	return bytes > tolerated;
+}
+
 static void poll(struct requests *r)
 {
 	uint64_t delay_ns = earlier(r->env->options->election_max_ns / 2 * 3, r->env->options->request_timeout_ns / 4);
@@ -482,7 +502,8 @@ static void poll(struct requests *r)
 	unsigned *score = &b->episode.delay_score;
 
 	sample(r);
-	if (b->is_saturated && b->bytes + held_bytes(r) >= link_bytes_in(earlier(b->rate, b->throughput), delay_ns))
+	if ((b->is_saturated && b->bytes + held_bytes(r) >= link_bytes_in(earlier(b->rate, b->throughput), delay_ns)) ||
+	    is_delayed_in_flight(r, delay_ns))
 		*score = (unsigned)earlier(*score + 2, DELAY_SCORE_MAX);
 	else
 		*score -= *score > 0;
