@@ -23,6 +23,7 @@ struct complaint {
 	char follower[WIRE_NAME_BYTES_MAX + 1];
 	bool is_about_replies;          /* else about its forwarded requests */
 	uint64_t rate, received_ns;
+	struct members fast;            /* the voters to which its links have carried that rate */
 };
 
 /* Sets of members have one bit per position in `members`. */
@@ -92,13 +93,26 @@ void slow_leader_note_slow_replies(struct requests *r, const char *follower, uin
 	note_complaint(r, wire_text_of(follower), slow_leader_faster_rate(r, capacity, true), true);
 }
 
+static void receive_complaint(struct requests *r, struct wire_text follower, const struct reported_result *result)
+{
+	struct members members;
+	uint64_t fast;
+
+	note_complaint(r, follower, result->rate, false);
+	consensus_members(r->consensus, &members);
+	fast = members_parse_set(&members, result->fast);
+	for (uint32_t i = 0; i < members.count; i++)
+		if (fast >> i & 1)
+			members_add(&r->slow_leader->complaint.fast, wire_text_of(members.member[i].name));
+}
+
 void slow_leader_receive_result(struct requests *r, struct wire_text sender, const struct reported_result *result)
 {
 	struct slow_leader *s = r->slow_leader;
 	struct survey *v = &s->survey;
 
 	if (!result->survey) {
-		note_complaint(r, sender, result->rate, false);
+		receive_complaint(r, sender, result);
 		return;
 	}
 	if (result->is_overloaded && wire_text_is(sender, s->complaint.follower) && !s->complaint.is_about_replies && v->end_ns)
@@ -107,7 +121,7 @@ void slow_leader_receive_result(struct requests *r, struct wire_text sender, con
 		if (!wire_text_is(sender, v->members.member[i].name))
 			continue;
 		v->awaited &= ~(UINT64_C(1) << i);
-		v->fast[i] = members_parse_set(&v->members, result->fast) | UINT64_C(1) << i;
+		v->fast[i] |= members_parse_set(&v->members, result->fast) | UINT64_C(1) << i;
 		v->round_trip_ms[i] = result->round_trip_ms;
 	}
 }
@@ -173,6 +187,20 @@ static uint64_t asked_in_repetition(struct slow_leader *s)
 	return v->asked;
 }
 
+/* The probe behind a recent complaint has measured the same as a survey, and without the padding of other followers. */
+static void credit_complaint(struct requests *r)
+{
+	const struct complaint *c = &r->slow_leader->complaint;
+	struct survey *v = &r->slow_leader->survey;
+	const struct member *complainant = members_find(&v->members, c->follower);
+
+	if (!complainant || !c->fast.count || c->rate < v->rate || r->env->now_ns - c->received_ns > PAUSE_PERIODS_MAX * backlog_period_ns(r))
+		return;
+	for (uint32_t i = 0; i < v->members.count; i++)
+		if (members_find(&c->fast, v->members.member[i].name) || &v->members.member[i] == complainant)
+			v->fast[complainant - v->members.member] |= UINT64_C(1) << i;
+}
+
 static void start_survey(struct requests *r, uint64_t rate)
 {
 	struct survey *v = &r->slow_leader->survey;
@@ -195,6 +223,8 @@ static void start_survey(struct requests *r, uint64_t rate)
 	if (r->slow_leader->fruitless)
 		v->asked = asked_in_repetition(r->slow_leader);
 	v->awaited = v->asked;
+	if (v->is_for_own_links)
+		credit_complaint(r);
 }
 
 /* --- The successor --- */
