@@ -148,6 +148,9 @@ bool follower_links_carry_load(struct requests *r)
 	const struct probe_result *result = link_probe_result(r);
 	struct follower_links *f = r->follower_links;
 
+	/* The queue of its forwarded requests would delay its election.  If only the leader's downlink is slow, it complains. */
+	if (backlog_is_overloaded(r))
+		return false;
 	if (!f->is_doubted)
 		return true;
 	if (f->purpose == FOR_RETURN && result->finished_ns && result->reaches_quorum)

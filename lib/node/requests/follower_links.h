@@ -12,7 +12,7 @@
 
 #include "lib/node/requests/wait_class.h"
 
-/* False while the third reason applies.  Ask only when the leader requests this node's readiness. */
+/* False while the third reason applies, or the link to the leader is overloaded.  Ask only when the leader requests this node's readiness. */
 bool follower_links_carry_load(struct requests *);
 /* At a leader: the rate of the survey by which it has got the leadership, if it has been congested ever since; else 0. */
 uint64_t follower_links_promised_rate(const struct requests *);
