@@ -59,16 +59,17 @@ static bool may_give_way(const struct node *n)
 
 /*
  * Until a leader has measured a link, its first window can delay the heartbeats. If the link was fast until then, the window
- * may also hold an unfragmented value and up to a second of the load. A new leader measures nothing before the next value arrives.
+ * may also hold an unfragmented value and up to a second of the load. A new leader measures nothing before the next value arrives,
+ * and may know its links only from before the slowdown.
  */
 bool unequal_has_unmeasured_links(const struct node *n)
 {
 	uint64_t since_ns = MAX(first_led_ns[n - world.node], slowdown_ns);
 	uint64_t in_flight_bytes = FIRST_WINDOW_BYTES;
 
-	if (since_ns == slowdown_ns)
+	if (slowdown_ns)
 		in_flight_bytes += set.load_bytes + set.load_kbit * 1000 / 8;
-	else
+	if (since_ns != slowdown_ns)
 		since_ns += bandwidth_time_ns(set.load_bytes, set.load_kbit);
 	return n->bit & set.weak_uplink && world.now_ns <= since_ns + uplink_time_ns(in_flight_bytes) + SECOND;
 }
@@ -103,6 +104,12 @@ static void judge_return(const struct node *previous, const struct node *leader)
 		      leader->name, away_ns / MS, backoff->length_ns / MS, world.now_ns / MS);
 }
 
+/* A leader that has only a slow uplink, and can carry the load, loses its office only to late heartbeats. */
+static bool carries_load(const struct node *n)
+{
+	return !(n->bit & (nodes_without_room() | set.weak_disk)) && uplink_time_ns(set.load_kbit * 1000 / 8) < SECOND;
+}
+
 void unequal_judge_election(const struct node *previous, const struct node *leader, bool is_requested)
 {
 	struct backoff *backoff = &backoffs[previous - world.node];
@@ -111,6 +118,8 @@ void unequal_judge_election(const struct node *previous, const struct node *lead
 		return;
 	if (priority_of(leader) > priority_of(previous))
 		tell("%s IS PREFERRED", leader->name);
+	else if (may_give_way(previous) && carries_load(previous))
+		tell("%s HAS SENT LATE HEARTBEATS", previous->name);
 	else if (may_give_way(previous))
 		*backoff = (struct backoff){ world.now_ns, MAX(FIRST_BACKOFF_NS, BACKOFF_FACTOR * backoff->length_ns) };
 	else
