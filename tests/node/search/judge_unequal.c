@@ -110,11 +110,20 @@ static bool carries_load(const struct node *n)
 	return !(n->bit & (nodes_without_room() | set.weak_disk)) && uplink_time_ns(set.load_kbit * 1000 / 8) < SECOND;
 }
 
+/* A leader cannot know that a preferred node has only just become weak, and may lose the election that it is asked to start. */
+static bool has_newly_weak_successor(const struct node *leader)
+{
+	EACH_NODE(n, set.weak_uplink | set.weak_disk)
+		if (priority_of(n) > priority_of(leader) && slowdown_ns && world.now_ns - slowdown_ns < 2 * SECOND)
+			return true;
+	return false;
+}
+
 void unequal_judge_election(const struct node *previous, const struct node *leader, bool is_requested)
 {
 	struct backoff *backoff = &backoffs[previous - world.node];
 
-	if (is_requested || unequal_has_unmeasured_links(previous))
+	if (is_requested || unequal_has_unmeasured_links(previous) || (leader == previous && has_newly_weak_successor(previous)))
 		return;
 	if (priority_of(leader) > priority_of(previous))
 		tell("%s IS PREFERRED", leader->name);
