@@ -316,6 +316,11 @@ bool node_may_send_entries(struct node *node, const char *peer)
 	return consensus_may_send_entries(node->consensus, peer) && space_may_send_entries(node->space, peer);
 }
 
+bool node_may_fetch_entries(const struct node *node)
+{
+	return space_may_fetch_entries(node->space);
+}
+
 void node_answer(struct node *node, uint64_t number, struct wire_text inside)
 {
 	requests_protocol_reply(node->requests, number, inside);

@@ -353,6 +353,8 @@ void node_cancel_after(struct node *, const char *peer, enum lane, uint64_t subj
 
 /* False if a message with entries should be left out, as if it were lost: the peer may be too old, or has no room. */
 bool node_may_send_entries(struct node *, const char *peer);
+/* See space_may_fetch_entries. */
+bool node_may_fetch_entries(const struct node *);
 
 /* The answer to a request of the protocol's own: `"type":...` and the members.  A number that waits no longer is left alone. */
 void node_answer(struct node *, uint64_t number, struct wire_text inside);

@@ -275,6 +275,6 @@ void slot_sender_send(struct slot_sender *sender, const struct paxos_message *m)
 		transfer_chosen_values(sender, m);
 	else if (m->type == PAXOS_INSTALL_SNAPSHOT)
 		transfer_snapshot(sender, m);
-	else
+	else if (m->type != PAXOS_CATCHUP || node_may_fetch_entries(sender->node))
 		send_urgent(sender, m);
 }

@@ -149,6 +149,11 @@ bool space_may_send_entries(struct space *s, const char *peer)
 	return reports_may_send_entries(&s->reports, peer);
 }
 
+bool space_may_fetch_entries(const struct space *s)
+{
+	return reports_may_fetch_entries(&s->reports);
+}
+
 bool space_may_send_snapshot(const struct space *s, const char *peer)
 {
 	return followers_may_send_snapshot(s->followers, peer);

@@ -12,7 +12,7 @@
 enum { RESEND_NS_PER_BYTE = 100'000 };
 enum { RESEND_FREELY_BYTES = 16 << 10 };
 
-enum { LASTING_PERIODS = 3 };
+enum { LASTING_PERIODS = 3, LEADERLESS_TIMEOUTS = 100 };
 
 static const uint64_t REGISTER_ROOM_STATED_NS = 600'000 * MS;
 
@@ -189,6 +189,7 @@ static void note_demand(struct reports *r, bool dispensable, const struct wire_v
 	r->dispensable_until_ns = dispensable && c->memory->is_limited ? r->ctx.env->now_ns + LASTING_PERIODS * reports_period_ns(r) : 0;
 	r->is_needed = !dispensable && (!bytes || r->is_needed || (disk_log_fits(c->disk, bytes) && memory_fits_backlog(c->memory, bytes)));
 	r->dispensable_epoch = r->is_needed ? 0 : consensus_view(r->ctx.consensus)->epoch;
+	r->demand_ns = r->ctx.env->now_ns;
 	r->is_needed &= bytes > 0;
 }
 
@@ -337,6 +338,14 @@ bool reports_self_is_dispensable(const struct reports *r)
 	const struct consensus_view *view = consensus_view(r->ctx.consensus);
 
 	return r->dispensable_epoch && r->dispensable_epoch == view->epoch && *view->leader && !view->leads;
+}
+
+/* The peer that has the entries can win the election.  It may lack the role, though, so the wait has a limit. */
+bool reports_may_fetch_entries(const struct reports *r)
+{
+	if (!r->dispensable_epoch || !r->capacity->is_low || *consensus_view(r->ctx.consensus)->leader)
+		return true;
+	return r->ctx.env->now_ns - r->demand_ns > LEADERLESS_TIMEOUTS * r->ctx.env->options->election_max_ns;
 }
 
 bool reports_peer_lacks_memory(const struct reports *r, struct wire_text name)

@@ -64,6 +64,7 @@ struct reports {
 	size_t count;
 	struct peer_report peer[MEMBERS_MAX];   /* those with little room */
 	uint64_t dispensable_epoch;     /* the leader of this epoch has no use for this node; 0: none has stated that */
+	uint64_t demand_ns;             /* when the leader last stated that, or the opposite */
 	bool is_needed;                 /* the leader needs this node, which has had room for its backlog */
 	uint64_t dispensable_until_ns;  /* until then, that holds even if the leader's messages leave it out */
 	struct repetition repetition;   /* for a leader without a report */
@@ -95,6 +96,8 @@ const struct peer_report *reports_of_peer(const struct reports *, struct wire_te
 bool reports_may_send_entries(struct reports *, const char *peer);
 /* True if the leader has room without this node, or if this node has no room to catch up with it. */
 bool reports_self_is_dispensable(const struct reports *);
+/* False if this node has lost a leader that had no use for it, and keeps its room for a snapshot until the next one is known. */
+bool reports_may_fetch_entries(const struct reports *);
 /* True if the peer, or the leader, has reported little room in a budget that is not larger than this node's. */
 bool reports_peer_lacks_memory(const struct reports *, struct wire_text name);
 bool reports_leader_lacks_memory(const struct reports *);

@@ -127,6 +127,8 @@ bool space_has_reports(const struct space *);
 bool space_may_send_entries(struct space *, const char *peer);
 /* The same for the chunks of the newest snapshot. */
 bool space_may_send_snapshot(const struct space *, const char *peer);
+/* False if a request for a peer's entries should be left out, because they would use the room for a snapshot. */
+bool space_may_fetch_entries(const struct space *);
 
 /* --- Snapshots --- */
 
