@@ -315,15 +315,23 @@ static bool vouches_for_doubtful_list(const struct consensus *c, const struct wi
 	return !wire_true(&known);
 }
 
+/*
+ * With the replies to its hellos, an outsider could become a voter of the member list that it was started with.  One that has had
+ * them all was removed before its first entry.  It needs another reply to adopt the cluster id, or it could never join again.
+ */
+static bool could_make_outsider_vote(const struct consensus *c)
+{
+	return consensus_is_outsider(c) && c->protocol->unheard(c->driver, 0);
+}
+
 bool founding_admits_greeting(struct consensus *c, const struct wire_line *line)
 {
 	bool sender_is_founding = node_sender(line) == IDENTITY_FOUNDING;
 
 	if (sender_is_founding)
 		note_emptied_peer(&c->founding, line->src);
-	/* With the replies to its hellos, an outsider could become a voter of the member list that it was started with. */
 	if (wire_text_is(line->type, "hello_ok"))
-		return !consensus_is_outsider(c) && !vouches_for_doubtful_list(c, line);
+		return !could_make_outsider_vote(c) && !vouches_for_doubtful_list(c, line);
 	if (sender_is_founding && !view_is_founding(&c->view) && storage_last_index(c->storage) &&
 	    is_member(c, wire_text_of(c->env->id)) && !is_member(c, line->src))
 		reply_to_outsider(c, line->src);
