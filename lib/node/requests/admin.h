@@ -1,4 +1,4 @@
-/* admin: the requests join, leave, transfer and snapshot.  admin.c has the rules. */
+/* admin: queues the requests join, leave, transfer and snapshot.  admin_change.h has the rules for the first three. */
 #ifndef NODE_REQUESTS_ADMIN_H
 #define NODE_REQUESTS_ADMIN_H
 

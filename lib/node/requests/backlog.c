@@ -2,8 +2,8 @@
 #include "lib/node/requests/backlog.h"
 #include "lib/base/clock.h"
 #include "lib/base/err.h"
-#include "lib/node/keys/batch.h"
 #include "lib/node/requests/flood.h"
+#include "lib/node/requests/uncommitted.h"
 #include "lib/node/requests/write.h"
 
 #include <stdio.h>
@@ -13,18 +13,10 @@ static const uint64_t PERIOD_MIN_NS = 1'000'000'000;
 
 enum {
 	UNMEASURED_LIMIT = 256 << 10, LIMIT_MIN = 16 << 10,
-	ENVELOPE_BYTES = 32,            /* about what a message adds to each of its entries */
-	PART_BYTES = 4096,
 	PEAK_PERIODS = 4, SERIES_PERIODS = 4,
 	DELAY_SCORE_MIN = 16, DELAY_SCORE_MAX = 26,
 	SHORT_BYTES = 1024,
 	IN_FLIGHT_BYTES = 32 << 10,     /* about what the smallest window and a value beyond it put into the network */
-};
-
-/* Consecutive entries.  A part ends with the entry that fills it. */
-struct part {
-	uint64_t last_index, bytes;
-	uint64_t largest;               /* an estimate of its largest write: its bytes, but of a long batch only one write */
 };
 
 struct episode {
@@ -45,8 +37,7 @@ struct series {
 
 struct backlog {
 	uint64_t epoch, epoch_ns;
-	struct part *part;              /* at a leader: those from `first` on may be uncommitted */
-	size_t first, count, room;
+	struct uncommitted entries;     /* at a leader */
 
 	/* These describe the last sample.  The first two include the writes that were admitted since. */
 	uint64_t bytes, largest;
@@ -69,21 +60,10 @@ static void follow_epoch(struct requests *r)
 {
 	struct backlog *b = r->backlog;
 
-	if (b->epoch != r->view->epoch)
-		*b = (struct backlog){ .epoch = r->view->epoch, .epoch_ns = r->env->now_ns, .part = b->part, .room = b->room };
-}
-
-/* --- The leader's entries --- */
-
-static void drop_committed(struct backlog *b, uint64_t commit)
-{
-	while (b->first < b->count && b->part[b->first].last_index <= commit)
-		b->first++;
-	if (!b->first || b->first < b->count / 2)
+	if (b->epoch == r->view->epoch)
 		return;
-	b->count -= b->first;
-	memmove(b->part, b->part + b->first, b->count * sizeof(*b->part));
-	b->first = 0;
+	uncommitted_release(&b->entries);
+	*b = (struct backlog){ .epoch = r->view->epoch, .epoch_ns = r->env->now_ns };
 }
 
 void backlog_add_entries(struct requests *r, uint64_t first_index, const struct wire_text *entry, size_t count)
@@ -91,20 +71,8 @@ void backlog_add_entries(struct requests *r, uint64_t first_index, const struct 
 	struct backlog *b = r->backlog;
 
 	follow_epoch(r);
-	drop_committed(b, r->view->commit);
-	for (size_t i = 0; i < count; i++) {
-		uint64_t bytes = entry[i].len + ENVELOPE_BYTES;
-		struct part *part;
-
-		if (!b->count || b->part[b->count - 1].bytes >= PART_BYTES) {
-			MUST_RESERVE(b->part, b->room, b->count + 1);
-			b->part[b->count++] = (struct part){};
-		}
-		part = &b->part[b->count - 1];
-		part->last_index = first_index + i;
-		part->bytes += bytes;
-		part->largest += bytes > PART_BYTES ? bytes / batch_count(entry[i]) : bytes;
-	}
+	uncommitted_drop(&b->entries, r->view->commit);
+	uncommitted_add(&b->entries, first_index, entry, count);
 }
 
 /* --- Samples --- */
@@ -130,6 +98,7 @@ static bool sample_followers(struct requests *r)
 {
 	uint64_t capacity[MEMBERS_MAX], voters = 0, spare = 0, bottleneck;
 	struct backlog *b = r->backlog;
+	struct uncommitted_size size;
 	struct standing standing;
 
 	b->rate = b->throughput = outbox_highest_rate(r->outbox);
@@ -157,11 +126,9 @@ static bool sample_followers(struct requests *r)
 		return false;
 	b->rate = bottleneck;
 	b->is_saturated = !consensus_can_commit(r->consensus, spare & voters, voters);
-	drop_committed(b, r->view->commit);
-	for (size_t i = b->first; i < b->count; i++) {
-		b->bytes += b->part[i].bytes;
-		b->largest = later(b->largest, b->part[i].largest);
-	}
+	size = uncommitted_size(&b->entries, r->view->commit);
+	b->bytes = size.bytes;
+	b->largest = size.largest;
 	return true;
 }
 
@@ -461,7 +428,7 @@ static struct queue *open_class(struct requests *r)
 
 static void close_class(struct requests *r)
 {
-	free(r->backlog->part);
+	uncommitted_release(&r->backlog->entries);
 	free(r->backlog);
 }
 
@@ -484,15 +451,12 @@ static bool is_delayed_in_flight(struct requests *r, uint64_t delay_ns)
 {
 	struct backlog *b = r->backlog;
 	const struct episode *e = &b->episode;
-	uint64_t tolerated = link_bytes_in(e->mean_rate, delay_ns), bytes = 0;
+	uint64_t tolerated = link_bytes_in(e->mean_rate, delay_ns);
 
 	if (!r->view->leads || !e->saturated_ns || r->env->now_ns - e->saturated_ns > SERIES_PERIODS * backlog_period_ns(r) ||
 	    tolerated > IN_FLIGHT_BYTES)
 		return false;
-	drop_committed(b, r->view->commit);
-	for (size_t i = b->first; i < b->count; i++)
-		bytes += b->part[i].bytes;
-	return bytes > tolerated;
+	return uncommitted_size(&b->entries, r->view->commit).bytes > tolerated;
 }
 
 static void poll(struct requests *r)
