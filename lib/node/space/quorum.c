@@ -99,14 +99,10 @@ static void survey(const struct quorum *q, struct survey *v)
 	}
 }
 
-/* With flexible quorums, an election may need more voters than a commit.  A silent voter that has room can still help with that. */
-static bool suffices(const struct quorum *q, const struct survey *v, uint64_t set, uint64_t with_room)
-{
-	return is_quorum(q, v, set & with_room) ||
-	       (is_quorum(q, v, with_room) && consensus_can_commit(q->ctx.consensus, set & with_room & v->voters, v->voters));
-}
-
-/* The most that every member of some quorum within the set has; 0 if the set has no quorum. */
+/*
+ * The most that every member of some commit quorum within the set has; 0 if the set has none.  With flexible quorums, an election
+ * may need more voters, but those need no room for the entries.
+ */
 static int64_t best(const struct quorum *q, const struct survey *v, uint64_t set, const int64_t *room)
 {
 	int64_t most = 0;
@@ -116,7 +112,7 @@ static int64_t best(const struct quorum *q, const struct survey *v, uint64_t set
 
 		for (uint32_t j = 0; j < v->standing.members.count; j++)
 			enough |= room[j] >= room[i] ? UINT64_C(1) << j : 0;
-		if (room[i] > most && suffices(q, v, set, enough))
+		if (room[i] > most && consensus_can_commit(q->ctx.consensus, set & enough & v->voters, v->voters))
 			most = room[i];
 	}
 	return most;
