@@ -1,10 +1,11 @@
 #!/usr/bin/env bats
 # A follower whose memory budget is too small for a value.  NODE names the tool that the nodes are.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
-# inputs: $NODE paxos-node netfault
+# inputs: $NODE paxos-node netfault kv simtime
 # shellcheck disable=SC2030,SC2031 # the tests of registers set NODE for themselves
 
 load ../lib/setup
+load start.bash
 load unequal.bash
 
 : "${NODE:=raft-node}"
@@ -131,6 +132,41 @@ assert_stall_and_recovery() {
 	run_nodes 4s 8M 1G 8M
 	assert_regex "$(reply 2000 .text)" '^out of memory: '
 	assert_reply 3000 .type change_ok
+}
+
+@test "with flexible quorums, a stalled follower that only elections need blocks no write or delete" {
+	NODE=paxos-node
+	local quorums='--quorum1 3 --quorum2 2'
+	begin 5000000
+	fault 1500 crash n3
+	put_value 9000 n1
+	fault 10000 restart n3
+	send 13000 n3 '"type":"status"'
+	send 13001 n1 '"type":"write","key":"small","value":0'
+	send 13002 n1 '"type":"delete","key":"large"'
+	run_nodes 14s "1G $quorums" "1G $quorums" "8M $quorums"
+	assert_reply 13000 .memory_low true
+	assert_reply 13001 .type write_ok
+	assert_reply 13002 .type delete_ok
+}
+
+@test "a stalled follower promptly fetches the state when the only other survivor cannot lead" {
+	NODE=paxos-node
+	script <<-'.'
+		start --delay 1ms --seed 1 -n "n1=exec $NODE --data n1" -n "n3=exec $NODE --data n3 --memory 8M" \
+			-n "n2=exec $NODE --data n2 --roles acceptor,learner --segment-size 64K"
+		kv transfer n1 && printf '["large","%05000000d"]\n' 0 | kv --to n1 import >/dev/null
+		sleep 2
+		field n3 .memory_low
+		kv net link '*>n3' loss=100% >/dev/null
+		kv --to n1 delete large
+		for i in {1..7}; do
+			kv --to n1 put filler "$(printf x%030000d "$i")" && sleep 0.05 && kv --to n2 snapshot
+		done
+		kv net crash n1 && kv net heal
+		kv --to n2 put a 1 && echo written
+	.
+	assert_output $'true\nwritten'
 }
 
 # put_values_under_ulimit BYTES MILLISECOND...: writes a value of that size to another key at each of these times.

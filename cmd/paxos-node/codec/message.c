@@ -106,6 +106,7 @@ static const struct layout layouts[TYPES] = {
 		{ "slot", OPTIONAL, LOG, AT(slot) },
 		{ "chosen", OPTIONAL, LOG, AT(upto) },
 		{ "pre", FLAG, LOG, AT(pre) },
+		{ "passive", FLAG, LOG, AT(passive) },
 		SENDER_FIELDS,
 	} },
 	[PAXOS_CHOSEN] = { "chosen", {

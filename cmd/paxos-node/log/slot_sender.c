@@ -258,6 +258,13 @@ static void transfer_snapshot(struct slot_sender *sender, const struct paxos_mes
 	});
 }
 
+/* A peer that has the values can win the election instead of this node, unless it lacks the role. */
+static void send_catchup(struct slot_sender *sender, const struct paxos_message *m)
+{
+	if (node_may_fetch_entries(sender->node) || paxos_never_leads(sender->core, m->peer))
+		send_urgent(sender, m);
+}
+
 /* --- Any message --- */
 
 void slot_sender_send(struct slot_sender *sender, const struct paxos_message *m)
@@ -275,6 +282,8 @@ void slot_sender_send(struct slot_sender *sender, const struct paxos_message *m)
 		transfer_chosen_values(sender, m);
 	else if (m->type == PAXOS_INSTALL_SNAPSHOT)
 		transfer_snapshot(sender, m);
-	else if (m->type != PAXOS_CATCHUP || node_may_fetch_entries(sender->node))
+	else if (m->type == PAXOS_CATCHUP)
+		send_catchup(sender, m);
+	else
 		send_urgent(sender, m);
 }

@@ -151,7 +151,7 @@ struct paxos_register {
  *	accepted        ballot, slot, count, upto, epoch (whose registers it has) [round, learner, passive] | instance;
  *	                incarnation
  *	                count 0: only that it hears us; slot then, if not 0: the first that is missing
- *	nack            ballot, promised, from | slot | instance [pre, upto]
+ *	nack            ballot, promised, from | slot | instance [pre, upto, passive]
  *	chosen          ballot, upto [round] | instance, change: false, the text of the request; incarnation
  *	catchup         from
  *	chosen_values   ballot, from, values, upto
@@ -190,7 +190,7 @@ struct paxos_message {
 	bool fresh, known, unsure, forgot;      /* hello, hello_ok */
 	bool learner;                           /* promise, accepted: a vote only where a configuration names the
 						   incarnation */
-	bool passive;                           /* accepted: it never leads */
+	bool passive;                           /* accepted, nack: it never leads */
 	bool change;                            /* of a register: it is CASPaxos's */
 	struct paxos_register accepted;         /* promise of a register, with its text */
 	const char *after;                      /* sync, sync_ok */
@@ -418,6 +418,8 @@ uint64_t paxos_bytes_after(const struct paxos *, paxos_slot);
 paxos_slot paxos_snapshot_index(const struct paxos *);
 /* Of a slot from first_slot on; round 0 where nothing is accepted. */
 struct paxos_ballot paxos_ballot_at(const struct paxos *, paxos_slot);
+/* True if the peer has reported that it lacks the role of a proposer. */
+bool paxos_never_leads(const struct paxos *, const char *name);
 /* False: fresh, and not yet let in (what it answers says `learner`); or no acceptor. */
 bool paxos_votes(const struct paxos *);
 /* Fresh, and known to have taken part: waits to be let in anew. */

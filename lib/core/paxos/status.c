@@ -163,6 +163,16 @@ bool paxos_can_choose(const struct paxos *px, uint64_t members)
 	return paxos_is_quorum(&px->server, paxos_config_chosen(px), PAXOS_PHASE_2, members);
 }
 
+bool paxos_never_leads(const struct paxos *px, const char *name)
+{
+	const struct paxos_server *s = &px->server;
+
+	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++)
+		if (paxos_name_is(p->name, name))
+			return p->roles.never_leads;
+	return false;
+}
+
 /* --- Incarnations --- */
 
 bool paxos_votes(const struct paxos *px)

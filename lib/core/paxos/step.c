@@ -146,11 +146,12 @@ static void receive_accepted(struct paxos *px, const struct paxos_message *m)
 
 static void receive_nack(struct paxos *px, const struct paxos_message *m)
 {
-	const struct paxos_peer *p = paxos_peer_find(&px->server, m->peer);
+	struct paxos_peer *p = paxos_peer_find(&px->server, m->peer);
 
 	/* The higher ballot of a removed server must not depose the leader. */
 	if (!p || !p->is_member)
 		return;
+	p->roles.never_leads = m->passive;
 	paxos_observe_ballot(&px->server, &m->promised);
 	if (m->pre)
 		paxos_pre_prepare_receive_nack(&px->pre_prepare, m);

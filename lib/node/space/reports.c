@@ -340,7 +340,7 @@ bool reports_self_is_dispensable(const struct reports *r)
 	return r->dispensable_epoch && r->dispensable_epoch == view->epoch && *view->leader && !view->leads;
 }
 
-/* The peer that has the entries can win the election.  It may lack the role, though, so the wait has a limit. */
+/* The wait has a limit, because the peers that have the entries may be unable to win an election. */
 bool reports_may_fetch_entries(const struct reports *r)
 {
 	if (!r->dispensable_epoch || !r->capacity->is_low || *consensus_view(r->ctx.consensus)->leader)

@@ -47,6 +47,7 @@ struct paxos_message *paxos_send_nack(struct paxos_server *s, const struct paxos
 
 	reply->ballot = m->ballot;
 	reply->promised = s->promised;
+	reply->passive = !paxos_has_role(s, PAXOS_PROPOSER);
 	if (m->type == PAXOS_PREPARE)
 		reply->from = m->from;
 	else
