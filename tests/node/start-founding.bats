@@ -65,6 +65,19 @@ grow() {
 	assert_output n1
 }
 
+@test "an initial member that was removed before its first entry can join again" {
+	script <<-'.'
+		start -n 3 --delay 20ms --seed 1 -- $NODE --data {id}
+		kv net nodes >/dev/null && sleep 0.06 && kv net isolate n3 >/dev/null
+		kv --to n1 put a precious && kv --to n1 leave n3
+		field n3 .last_index
+		sleep 3 && kv net heal && sleep 3
+		kv --to n1 join n3 && kv net crash n1 && kv --to n3 get a
+	.
+	assert_output $'0\nprecious'
+	assert_regex "$(cat log)" "node 'n3' is not a member"
+}
+
 @test "an extra node joins a restored cluster" {
 	script <<-'.'
 		start -n 1 -- $NODE --data old

@@ -223,12 +223,9 @@ static bool knows_another_directory(const struct raft_server *s, const struct ra
 
 static void reply_to_hello(struct raft_server *s, const struct raft_peer *p, const struct raft_message *hello)
 {
-	bool is_known = knows_another_directory(s, p, hello->incarnation);
-	struct raft_message *reply;
+	bool is_known = !p->is_voter || knows_another_directory(s, p, hello->incarnation);
+	struct raft_message *reply = raft_send(s, p->name, RAFT_HELLO_OK);
 
-	if (!is_known && !p->is_voter)
-		return;
-	reply = raft_send(s, p->name, RAFT_HELLO_OK);
 	reply->asked = hello->incarnation;
 	reply->known = is_known;
 	reply->after_persist = true;

@@ -15,7 +15,8 @@
  *   it once it has caught up (membership.h).
  * - A voter with an empty log gives up its vote if a running cluster knows another incarnation.  It needs readmission too.
  * - No server vouches for a learner.  The learner may have been started with a longer list of initial members, which is its
- *   configuration until its log reaches the first change.  Such learners could otherwise form a majority of that list.
+ *   configuration until its log reaches the first change.  Such learners could otherwise form a majority of that list.  The reply
+ *   is as for another incarnation, so an initial member that was removed before its first entry gives up its vote.
  *
  * Counting the server as soon as it has caught up would be unsafe.  Its predecessor's vote in a later term may still be in
  * flight, and could elect a leader that lacks what the new incarnation has helped to commit.  A candidate that has the entry
