@@ -182,10 +182,10 @@ may_be_running() {
 	is_running || is_hidden "$run/control" || { [ -S "$run/control" ] && [ ! -w "$run/control" ]; }
 }
 
-# find_data ACTION...: finds the directory's files, and the links in place of the node's segments, snapshots and manifest.
+# find_data ACTION...: finds the directory's files, and the links in place of those that the node reads.
 find_data() {
 	find -L "$node_data" -maxdepth 1 -type f ! -name disk-reserve \
-		\( ! -xtype l -o -name '[0-9]*.log' -o -name '[0-9]*.snapshot' -o -name manifest \) "$@" 2>/dev/null
+		\( ! -xtype l -o -name '[0-9]*.log' -o -name '[0-9]*.snapshot' -o -name manifest -o -name mismatches -o -name rejoining \) "$@" 2>/dev/null
 }
 
 # Copies the node's data, if it has any.  Fails if the data is large or unreadable, or if a file vanishes meanwhile.

@@ -28,6 +28,18 @@ linked_cluster() {
 	assert_equal "$(find n2.old -type l)" ''
 }
 
+@test "--new-cluster-may-lose-writes copies a linked record of mismatches" {
+	script <<-'.'
+		seed 3
+		echo damaged >n2/mismatches
+		start -n 3 -- $NODE --data {id}
+		kv wait caught-up && sleep 5
+	.
+	mv n2/mismatches record && ln -s ../record n2/mismatches && cp record before
+	run -0 "$NODE" --id n2 --data n2 --new-cluster-may-lose-writes
+	cmp before n2.old/mismatches
+}
+
 @test "relative links still lead to their files after a rejoin has set them aside" {
 	linked_cluster
 	flip "$(grep -l '"k7"' elsewhere/*.log)" '"k7"'

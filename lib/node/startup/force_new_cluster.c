@@ -84,7 +84,7 @@ static bool is_regular_file(int dir, const char *name)
 {
 	struct stat st;
 
-	if (!fstatat(dir, name, &st, aside_is_data_file(name) ? 0 : AT_SYMLINK_NOFOLLOW))
+	if (!fstatat(dir, name, &st, aside_is_data_file(name) || !strcmp(name, MISMATCH_FILE_NAME) ? 0 : AT_SYMLINK_NOFOLLOW))
 		return S_ISREG(st.st_mode);
 	if (errno != ENOENT && errno != ENOTDIR && errno != ELOOP && errno != EACCES)
 		cannot("read", name);
