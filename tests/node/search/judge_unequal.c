@@ -104,10 +104,14 @@ static void judge_return(const struct node *previous, const struct node *leader)
 		      leader->name, away_ns / MS, backoff->length_ns / MS, world.now_ns / MS);
 }
 
-/* A leader that has only a slow uplink, and can carry the load, loses its office only to late heartbeats. */
-static bool carries_load(const struct node *n)
+/* A leader whose slow uplink can carry the load loses its office only to late heartbeats, or for another weakness. */
+static bool has_sent_late_heartbeats(const struct node *previous, const struct node *leader)
 {
-	return !(n->bit & (nodes_without_room() | set.weak_disk)) && uplink_time_ns(set.load_kbit * 1000 / 8) < SECOND;
+	bool has_other_weakness = previous->bit & (nodes_without_room() | set.weak_disk);
+
+	if (has_other_weakness && (leader != previous || !(previous->bit & set.weak_uplink)))
+		return false;
+	return uplink_time_ns(set.load_kbit * 1000 / 8) < SECOND;
 }
 
 /* A leader cannot know that a preferred node has only just become weak, and may lose the election that it is asked to start. */
@@ -127,7 +131,7 @@ void unequal_judge_election(const struct node *previous, const struct node *lead
 		return;
 	if (priority_of(leader) > priority_of(previous))
 		tell("%s IS PREFERRED", leader->name);
-	else if (may_give_way(previous) && carries_load(previous))
+	else if (may_give_way(previous) && has_sent_late_heartbeats(previous, leader))
 		tell("%s HAS SENT LATE HEARTBEATS", previous->name);
 	else if (may_give_way(previous))
 		*backoff = (struct backoff){ world.now_ns, MAX(FIRST_BACKOFF_NS, BACKOFF_FACTOR * backoff->length_ns) };
