@@ -99,8 +99,8 @@ static void probe_if_due(struct requests *r, enum purpose purpose, uint64_t rate
 	probe(r, purpose, rate);
 }
 
-/* On a shared uplink, the padding would delay the successor's requests for votes. */
-static void await_election(struct requests *r)
+/* The padding would delay a successor's requests for votes, or the acknowledgments for another follower's probe. */
+static void pause_probes(struct requests *r)
 {
 	struct follower_links *f = r->follower_links;
 
@@ -221,8 +221,8 @@ static void put_links(struct requests *r, const char *dest, struct buf *message)
 		put_result(r, message);
 	slow_leader_put_survey(r, dest, message);
 	wire_put_unless_zero(message, "flood", flood_announced_len(r));
-	if (r->view->draining)
-		buf_puts(message, ",\"draining\":true");
+	if (r->view->draining || slow_leader_surveys_others(r, dest))
+		buf_puts(message, ",\"quiet\":true");
 	if (is_slow)
 		buf_puts(message, ",\"slow\":true");
 	if (message->len == fields) {
@@ -242,7 +242,7 @@ void requests_put_links(struct requests *r, const char *dest, struct buf *messag
 [[gnu::noinline]]
 static void read_links(struct requests *r, const struct wire_line *line, const struct wire_value *links)
 {
-	enum { SLOW, FLOOD, DRAINING, SURVEY, RATE, FAST, ROUND_TRIP, OVERLOADED, FIELDS };
+	enum { SLOW, FLOOD, QUIET, SURVEY, RATE, FAST, ROUND_TRIP, OVERLOADED, FIELDS };
 	struct wire_value field[FIELDS] = {};
 	struct reported_result result = { .fast = &field[FAST] };
 	uint64_t flood_len;
@@ -250,12 +250,12 @@ static void read_links(struct requests *r, const struct wire_line *line, const s
 	if (line->in_reply_to.kind || !consensus_is_same_cluster(r->consensus, line))
 		return;
 	if (links->kind == WIRE_OTHER && *links->json.p == '{')
-		wire_body(WIRE_NAMES("slow", "flood", "draining", "survey", "rate", "fast", "round_trip_ms", "overloaded"), links->json, field);
+		wire_body(WIRE_NAMES("slow", "flood", "quiet", "survey", "rate", "fast", "round_trip_ms", "overloaded"), links->json, field);
 	consensus_note_slow(r->consensus, line->src, wire_true(&field[SLOW]));
 	if (wire_u64(&field[FLOOD], &flood_len) && wire_text_is(line->src, r->view->leader))
 		flood_receive(r, flood_len);
-	if (wire_true(&field[DRAINING]) && wire_text_is(line->src, r->view->leader)) {
-		await_election(r);
+	if (wire_true(&field[QUIET]) && wire_text_is(line->src, r->view->leader)) {
+		pause_probes(r);
 		return;
 	}
 	if (!wire_u64(&field[RATE], &result.rate) || (field[SURVEY].kind && !wire_u64(&field[SURVEY], &result.survey)))

@@ -69,12 +69,23 @@ bool slow_leader_surveys(const struct requests *r)
 	return r->slow_leader->survey.end_ns && r->view->leads && r->slow_leader->epoch == r->view->epoch;
 }
 
+static bool is_asked(const struct survey *v, const char *name)
+{
+	const struct member *m = members_find(&v->members, name);
+
+	return m && v->asked >> (m - v->members.member) & 1;
+}
+
+bool slow_leader_surveys_others(const struct requests *r, const char *follower)
+{
+	return slow_leader_surveys(r) && !is_asked(&r->slow_leader->survey, follower);
+}
+
 void slow_leader_put_survey(const struct requests *r, const char *dest, struct buf *b)
 {
 	const struct survey *v = &r->slow_leader->survey;
-	const struct member *m = slow_leader_surveys(r) ? members_find(&v->members, dest) : nullptr;
 
-	if (!m || !(v->asked >> (m - v->members.member) & 1))
+	if (!slow_leader_surveys(r) || !is_asked(v, dest))
 		return;
 	wire_put_unless_zero(b, "survey", v->number);
 	wire_put_unless_zero(b, "rate", v->rate);
@@ -361,15 +372,13 @@ static void finish_survey(struct requests *r)
 bool slow_leader_has_slow_nominee(const struct requests *r)
 {
 	const struct survey *v = &r->slow_leader->survey;
-	const struct member *surveyed;
 	struct standing standing;
 	const char *name;
 
 	consensus_standing(r->consensus, &standing);
 	name = consensus_nominee(r->consensus, &standing);
-	surveyed = members_find(&v->members, name);
-	if (surveyed && v->asked >> (surveyed - v->members.member) & 1 && consensus_is_slow(r->consensus, r->env->id))
-		return !serves_better(r, (uint32_t)(surveyed - v->members.member));
+	if (is_asked(v, name) && consensus_is_slow(r->consensus, r->env->id))
+		return !serves_better(r, (uint32_t)(members_find(&v->members, name) - v->members.member));
 	return consensus_is_slow(r->consensus, name);
 }
 

@@ -16,7 +16,7 @@
  *     {"survey":3,"rate":166000}                      from the leader; the rate is in bytes per second
  *     {"survey":3,"rate":166000,"fast":["n1"],        the result, from a follower; a complaint has no survey
  *      "round_trip_ms":2,"overloaded":true}
- *     {"draining":true}                               from a leader that drains its backlog; the probes stop
+ *     {"quiet":true}                                  from a leader that drains its backlog, or surveys others; the probes stop
  *     {"flood":1590}                                  from a leader that refuses many forwarded writes of this length (flood.h)
  *     {"slow":true}                                   from a slow node, beside any of the others
  *
@@ -40,6 +40,8 @@ void slow_leader_note_slow_replies(struct requests *, const char *follower, uint
 /* During a drain: true if a resignation would pass the leadership to a voter whose links are known to be slow. */
 bool slow_leader_has_slow_nominee(const struct requests *);
 bool slow_leader_surveys(const struct requests *);
+/* True during a survey that leaves this follower out. */
+bool slow_leader_surveys_others(const struct requests *, const char *follower);
 /* Appends the fields of the running survey, each after a comma. */
 void slow_leader_put_survey(const struct requests *, const char *dest, struct buf *);
 
