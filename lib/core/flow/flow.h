@@ -56,6 +56,7 @@ struct flow {
 	uint64_t retry_ns;              /* at most, between the probes to a silent peer */
 	uint64_t reorder_max_ns;        /* a fragment that others have overtaken counts as lost after at most this delay; it also bounds the first probe */
 	uint64_t abandon_ns;            /* the messages to a peer that is silent for this long are dropped */
+	unsigned paused_lanes;          /* one bit each; the messages that wait in them stay there */
 	uint64_t next_id;               /* for streams and receivers.  Start it at a random number above 0 */
 
 	struct flow_usage held;         /* the total of all receivers */

@@ -241,6 +241,8 @@ static struct flow_lane *next_lane(struct flow_sender *s, uint64_t now_ns)
 	for (struct flow_lane *lane = s->lane; lane < s->lane + FLOW_LANES; lane++) {
 		if (!lane->waiting.head || lane->waiting.head->gate > s->gate || (best && best->served <= lane->served))
 			continue;
+		if (s->flow->paused_lanes >> (lane - s->lane) & 1)
+			continue;
 		if (first_goes_whole(s, lane, now_ns) ? keeps_order(s, lane, now_ns) : may_send_fragment(s))
 			best = lane;
 	}

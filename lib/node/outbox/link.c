@@ -261,6 +261,11 @@ uint64_t outbox_links_deadline(const struct outbox *o)
 	return o->links.deadline_ns;
 }
 
+void outbox_pause_forwards(struct outbox *o, bool is_paused)
+{
+	o->links.flow.paused_lanes = (unsigned)is_paused << LANE_FORWARDS;
+}
+
 void outbox_cancel(struct outbox *o, const char *peer, enum lane lane)
 {
 	for (size_t i = 0; i < o->links.count; i++)

@@ -100,6 +100,8 @@ struct flow_transit outbox_in_transit(const struct outbox *, const char *peer, e
 bool outbox_wants_more(const struct outbox *, const char *peer, enum lane);
 /* Sends the requested piece unless it is in transit, and as many later pieces as the link needs. */
 void outbox_transfer(struct outbox *, const struct transfer *);
+/* While paused, the forwarded requests that wait for a link stay in their lane. */
+void outbox_pause_forwards(struct outbox *, bool is_paused);
 /* Drops the unsent messages of a lane.  A null peer means all peers. */
 void outbox_cancel(struct outbox *, const char *peer, enum lane);
 /* See flow_sender_cancel_after. */

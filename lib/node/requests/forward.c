@@ -374,6 +374,8 @@ bool forward_follow_leader(struct requests *r)
 		return false;
 	snprintf(f->leader, sizeof(f->leader), "%s", r->view->leader);
 	r->env->counters->leader_changes++;
+	/* The requests for the former leader would delay the messages of an election. */
+	outbox_pause_forwards(r->outbox, !*f->leader);
 	f->received = f->answered = f->next_number - 1;
 	repeat_if_safe(r, &r->late_forwards->queue);
 	repeat_if_safe(r, &f->queue);
