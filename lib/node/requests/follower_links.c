@@ -254,11 +254,15 @@ static void read_links(struct requests *r, const struct wire_line *line, const s
 	consensus_note_slow(r->consensus, line->src, wire_true(&field[SLOW]));
 	if (wire_u64(&field[FLOOD], &flood_len) && wire_text_is(line->src, r->view->leader))
 		flood_receive(r, flood_len);
+	if (field[SURVEY].kind && !wire_u64(&field[SURVEY], &result.survey))
+		return;
 	if (wire_true(&field[QUIET]) && wire_text_is(line->src, r->view->leader)) {
-		pause_probes(r);
+		/* A message that has waited for the link may be older than this node's survey. */
+		if (!result.survey || result.survey >= r->follower_links->survey)
+			pause_probes(r);
 		return;
 	}
-	if (!wire_u64(&field[RATE], &result.rate) || (field[SURVEY].kind && !wire_u64(&field[SURVEY], &result.survey)))
+	if (!wire_u64(&field[RATE], &result.rate))
 		return;
 	if (!wire_u64(&field[ROUND_TRIP], &result.round_trip_ms))
 		result.round_trip_ms = 0;

@@ -85,10 +85,11 @@ void slow_leader_put_survey(const struct requests *r, const char *dest, struct b
 {
 	const struct survey *v = &r->slow_leader->survey;
 
-	if (!slow_leader_surveys(r) || !is_asked(v, dest))
+	if (!slow_leader_surveys(r))
 		return;
 	wire_put_unless_zero(b, "survey", v->number);
-	wire_put_unless_zero(b, "rate", v->rate);
+	if (is_asked(v, dest))
+		wire_put_unless_zero(b, "rate", v->rate);
 }
 
 static void note_complaint(struct requests *r, struct wire_text follower, uint64_t rate, bool is_about_replies)

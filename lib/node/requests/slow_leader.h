@@ -16,7 +16,7 @@
  *     {"survey":3,"rate":166000}                      from the leader; the rate is in bytes per second
  *     {"survey":3,"rate":166000,"fast":["n1"],        the result, from a follower; a complaint has no survey
  *      "round_trip_ms":2,"overloaded":true}
- *     {"quiet":true}                                  from a leader that drains its backlog, or surveys others; the probes stop
+ *     {"survey":3,"quiet":true}                       from a leader that surveys others, or drains its backlog; the probes stop
  *     {"flood":1590}                                  from a leader that refuses many forwarded writes of this length (flood.h)
  *     {"slow":true}                                   from a slow node, beside any of the others
  *
