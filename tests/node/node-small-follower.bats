@@ -134,7 +134,7 @@ assert_stall_and_recovery() {
 	assert_reply 3000 .type change_ok
 }
 
-@test "with flexible quorums, a stalled follower that only elections need blocks no write or delete" {
+@test "with flexible quorums, a stalled follower that only elections need blocks no delete" {
 	NODE=paxos-node
 	local quorums='--quorum1 3 --quorum2 2'
 	begin 5000000
@@ -142,12 +142,14 @@ assert_stall_and_recovery() {
 	put_value 9000 n1
 	fault 10000 restart n3
 	send 13000 n3 '"type":"status"'
-	send 13001 n1 '"type":"write","key":"small","value":0'
 	send 13002 n1 '"type":"delete","key":"large"'
-	run_nodes 14s "1G $quorums" "1G $quorums" "8M $quorums"
+	send 17000 n1 '"type":"write","key":"small","value":0'
+	put_value 17001 n1
+	run_nodes 18s "1G $quorums" "1G $quorums" "8M $quorums"
 	assert_reply 13000 .memory_low true
-	assert_reply 13001 .type write_ok
 	assert_reply 13002 .type delete_ok
+	assert_reply 17000 .type write_ok
+	assert_regex "$(reply 17001 .text)" '^out of memory'
 }
 
 @test "a stalled follower promptly fetches the state when the only other survivor cannot lead" {

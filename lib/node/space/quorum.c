@@ -100,9 +100,15 @@ static void survey(const struct quorum *q, struct survey *v)
 }
 
 /*
- * The most that every member of some commit quorum within the set has; 0 if the set has none.  With flexible quorums, an election
- * may need more voters, but those need no room for the entries.
+ * With flexible quorums, an election may need more voters than a commit.  The state must fit at those too, even at silent ones,
+ * or no change of voters could complete.  The log need not, so that deletes can always end such a shortage.
  */
+static bool suffices(const struct quorum *q, const struct survey *v, uint64_t set, uint64_t with_room, bool is_log)
+{
+	return consensus_can_commit(q->ctx.consensus, set & with_room & v->voters, v->voters) && (is_log || is_quorum(q, v, with_room));
+}
+
+/* The most that every member of some quorum within the set has; 0 if the set has no quorum. */
 static int64_t best(const struct quorum *q, const struct survey *v, uint64_t set, const int64_t *room)
 {
 	int64_t most = 0;
@@ -112,7 +118,7 @@ static int64_t best(const struct quorum *q, const struct survey *v, uint64_t set
 
 		for (uint32_t j = 0; j < v->standing.members.count; j++)
 			enough |= room[j] >= room[i] ? UINT64_C(1) << j : 0;
-		if (room[i] > most && consensus_can_commit(q->ctx.consensus, set & enough & v->voters, v->voters))
+		if (room[i] > most && suffices(q, v, set, enough, room == v->log))
 			most = room[i];
 	}
 	return most;
