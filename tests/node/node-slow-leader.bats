@@ -1,10 +1,11 @@
 #!/usr/bin/env bats
 # A leader whose links cannot carry the load, in virtual time: its backlog, its transfers, and when it gives way.
 # bats file_tags=tool:raft-node,tool:paxos-node,tier:rest,each-protocol,sanitized-long
-# inputs: $NODE netfault
+# inputs: $NODE netfault kv simtime
 # shellcheck disable=SC2034 # links.bash reads node_options
 
 load links.bash
+load start.bash
 
 SLOW_UPLINK=(--delay 1ms --link 'n1>n*:rate=1mbit')
 ALL_SLOW=(--delay 1ms --rate 1mbit)
@@ -81,6 +82,22 @@ count_replies() {
 	echo '{"at":"4.5s","type":"crash","node":"n3"}' >faults
 	overload 5000 13000 n2 | simulate 13000 "${SLOW_UPLINK[@]}" --plan faults
 	assert_equal "$(last_status n2 .leader) $(elections)" '"n2" 1'
+}
+
+@test "a leader that has lost its quorum still returns the forwarded writes that waited for a slow link" {
+	script <<-'.'
+		start -n 5 --delay 5ms --seed 1 -- $NODE --data {id}
+		kv transfer n1 && sleep 1
+		kv net link 'n2>n1' rate=400kbit >/dev/null && kv net partition n1,n2 n3,n4,n5 >/dev/null
+		{
+			for i in {1..20}; do
+				printf '{"src":"c9","dest":"n2","body":{"type":"write","msg_id":%d,"key":1,"value":"%04000d"}}\n' $i 0
+				sleep 0.02
+			done
+			sleep 15
+		} | socat - UNIX-CONNECT:net | grep -c '"code":11'
+	.
+	assert [ "$output" -ge 15 ]
 }
 
 @test "with equally slow links the leader stays, and refuses what it cannot replicate within the request timeout" {

@@ -50,12 +50,14 @@
 /* So few bytes of requests leave without waiting for the link. */
 enum { PROMPT_BYTES = 8192 };
 enum { KEEP_BYTES = 1 << 16 };
+enum { PAUSE_TIMEOUTS = 2 };
 
 struct forwarded {
 	struct queue queue;             /* key: the request's number */
 	uint64_t next_number;
 	uint64_t process;               /* identifies this process to the leader */
 	char leader[WIRE_NAME_BYTES_MAX + 1];   /* as of the last turn */
+	uint64_t pause_end_ns;          /* of the requests that wait for the link to a former leader; 0: there is no pause */
 	struct buf fields;              /* for with_client */
 
 	/* Of the requests that keep their order: the greatest number that the leader has received, and has answered. */
@@ -366,16 +368,24 @@ static void repeat_if_safe(struct requests *r, struct queue *queue)
 	queue_pop_done(queue);
 }
 
+/* The requests for the former leader would delay an election.  If that fails, they continue, so that the node can return them. */
+static void set_pause(struct requests *r, bool is_paused)
+{
+	r->forwarded->pause_end_ns = is_paused ? r->env->now_ns + PAUSE_TIMEOUTS * r->env->options->election_max_ns : 0;
+	outbox_pause_forwards(r->outbox, is_paused);
+}
+
 bool forward_follow_leader(struct requests *r)
 {
 	struct forwarded *f = r->forwarded;
 
+	if (f->pause_end_ns && r->env->now_ns >= f->pause_end_ns)
+		set_pause(r, false);
 	if (!strcmp(r->view->leader, f->leader))
 		return false;
 	snprintf(f->leader, sizeof(f->leader), "%s", r->view->leader);
 	r->env->counters->leader_changes++;
-	/* The requests for the former leader would delay the messages of an election. */
-	outbox_pause_forwards(r->outbox, !*f->leader);
+	set_pause(r, !*f->leader);
 	f->received = f->answered = f->next_number - 1;
 	repeat_if_safe(r, &r->late_forwards->queue);
 	repeat_if_safe(r, &f->queue);
