@@ -424,8 +424,9 @@ static uint64_t all_applied(void)
 /* False: the stage was not reached. That is a finding if the manual still promises it. */
 static bool reach(bool (*is_reached)(void))
 {
+	/* A flood may have to reach a lagging member first, and then the joiner. */
 	const uint64_t patience_ns = 20 * SECOND + 150000 * set.disk_us + 400 * set.far_ms * MS +
-				     bandwidth_time_ns(world.flood_bytes, set.rate_kbit);
+				     bandwidth_time_ns(2 * world.flood_bytes, set.rate_kbit);
 	uint64_t end_ns = world.now_ns + patience_ns, applied = 0;
 	bool is_tiny = plan_knob("WINDOW_MESSAGES", 0) || plan_knob("MESSAGE_BYTES", 0);
 	bool has_costly_framing = set.rate_kbit && plan_knob("LINK_FRAGMENT_BYTES", 0);
