@@ -69,7 +69,7 @@ static bool has_waiting(const struct flow_sender *s)
 	return false;
 }
 
-/* While nothing measures the link, short messages are assumed to leave it at a low rate. */
+/* While nothing measures the link, short messages are assumed to leave it at a low rate.  Those of a backlog must cause probes. */
 static void pass_time(struct flow_sender *s, uint64_t now_ns)
 {
 	if (now_ns == s->now_ns)
@@ -77,7 +77,8 @@ static void pass_time(struct flow_sender *s, uint64_t now_ns)
 	if (!flow_stream_span(&s->stream)) {
 		uint64_t gone = MIN(now_ns - s->now_ns, 1000 * SECOND_NS) * FLOW_UNMEASURED_RATE / SECOND_NS;
 
-		s->stream.short_bytes -= MIN(s->stream.short_bytes, gone);
+		if (!has_waiting(s))
+			s->stream.short_bytes -= MIN(s->stream.short_bytes, gone);
 		if (flow_window_age(&s->stream.window, now_ns))
 			s->stream.short_bytes = MIN(s->stream.short_bytes, s->stream.window.size / 4);
 	}
