@@ -80,6 +80,16 @@ void unequal_note_slowdown(void)
 	memset(first_led_ns, 0, sizeof(first_led_ns));
 }
 
+/* A leader that has lost its office before it measured its links gets that time once more. */
+static void note_early_loss(const struct node *n)
+{
+	static nodeset has_lost;
+
+	if (!(has_lost & n->bit))
+		first_led_ns[n - world.node] = 0;
+	has_lost |= n->bit;
+}
+
 static const char *why_leader_should_stay(const struct node *n)
 {
 	if (!healthy_nodes())
@@ -127,7 +137,11 @@ void unequal_judge_election(const struct node *previous, const struct node *lead
 {
 	struct backoff *backoff = &backoffs[previous - world.node];
 
-	if (is_requested || unequal_has_unmeasured_links(previous) || (leader == previous && has_newly_weak_successor(previous)))
+	if (unequal_has_unmeasured_links(previous)) {
+		note_early_loss(previous);
+		return;
+	}
+	if (is_requested || (leader == previous && has_newly_weak_successor(previous)))
 		return;
 	if (priority_of(leader) > priority_of(previous))
 		tell("%s IS PREFERRED", leader->name);
