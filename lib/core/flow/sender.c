@@ -91,7 +91,7 @@ static bool window_is_open(const struct flow_sender *s, uint64_t now_ns)
 	const struct flow_stream *stream = &s->stream;
 
 	return stream->in_flight + stream->short_bytes < stream->window.size &&
-	       !(stream->in_flight && flow_window_must_drain(&stream->window, now_ns));
+	       !(flow_stream_carries_data(stream) && flow_window_must_drain(&stream->window, now_ns));
 }
 
 static bool needs_probe(const struct flow_sender *s)
@@ -314,7 +314,7 @@ static bool next_repetition(struct flow_sender *s, uint64_t now_ns, struct flow_
 /* The link has run empty, and the first thing in it measures the base. */
 static bool next_unloaded_probe(struct flow_sender *s, uint64_t now_ns, struct flow_output *out)
 {
-	if (s->stream.in_flight || !flow_window_must_drain(&s->stream.window, now_ns))
+	if (flow_stream_carries_data(&s->stream) || !flow_window_must_drain(&s->stream.window, now_ns))
 		return false;
 	output_fragment(s, (struct flow_fragment){}, now_ns, out);
 	return true;

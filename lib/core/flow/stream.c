@@ -59,7 +59,8 @@ static void transmit(struct flow_stream *s, struct flow_slot *slot, uint64_t now
 
 void flow_stream_send(struct flow_stream *s, struct flow_fragment *fragment, bool backlogged, uint64_t now_ns)
 {
-	bool unloaded = !s->in_flight && (!s->short_bytes || flow_window_must_drain(&s->window, now_ns));
+	bool unloaded = flow_window_must_drain(&s->window, now_ns) ? !flow_stream_carries_data(s) : !s->in_flight && !s->short_bytes;
+	bool has_data = fragment->len || s->short_bytes > s->window.flow->fragment_bytes / 4;
 	struct flow_slot *slot;
 
 	assert(flow_stream_span(s) < FLOW_SPAN_MAX);
@@ -72,6 +73,8 @@ void flow_stream_send(struct flow_stream *s, struct flow_fragment *fragment, boo
 	slot = slot_of(s, fragment->seq);
 	*slot = (struct flow_slot){ .fragment = *fragment, .first_sent_ns = now_ns, .unloaded = unloaded, .backlogged = backlogged };
 	transmit(s, slot, now_ns);
+	if (has_data)
+		s->data_end = s->next;
 	if (unloaded)
 		s->window.base_at_ns = now_ns;
 }
@@ -196,13 +199,19 @@ static void cover(struct flow_stream *s, struct flow_slot *slot, struct coverage
 /*
  * A receiver that lacks memory or ranges replies to a probe without listing it.  Each probe causes only one repetition.  Otherwise
  * the duplicate acknowledgments in the queue of a slow link would each cause another, and that queue would never drain.
+ *
+ * The repetition of a bare probe is usually needless, and then causes the next duplicate.  No round trip would be measured again.
  */
 static void repeat_first_after_probe(struct flow_stream *s)
 {
 	struct flow_slot *first = slot_of(s, s->first);
 
-	if (first->state == FLOW_IN_FLIGHT && first->order <= s->probed_order)
+	if (!first->fragment.len && s->expects_duplicate) {
+		s->expects_duplicate = false;
+	} else if (first->state == FLOW_IN_FLIGHT && first->order <= s->probed_order) {
+		s->expects_duplicate |= !first->fragment.len;
 		mark_lost(s, first);
+	}
 }
 
 unsigned flow_stream_ack(struct flow_stream *s, const struct flow_ack *ack, uint64_t now_ns)

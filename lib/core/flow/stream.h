@@ -24,6 +24,7 @@ struct flow_stream {
 	struct flow_window window;
 	uint64_t id, receiver;          /* receiver: 0 before the first acknowledgment */
 	uint64_t first, next;           /* the fragments before `first` are acknowledged */
+	uint64_t data_end;              /* from this one on, they are bare probes, which follow few whole messages or none */
 	struct flow_slot *slot;         /* a ring, indexed by seq */
 	size_t room, lost;
 	size_t in_flight;               /* bytes, up to the last fragment */
@@ -38,6 +39,7 @@ struct flow_stream {
 	uint64_t sent_ns;               /* of the last transmission */
 	unsigned probes;                /* since the last acknowledgment */
 	uint64_t probed_order;          /* of the last transmission before the latest of them */
+	bool expects_duplicate;         /* an acknowledgment, because a duplicate has caused a probe to be repeated */
 };
 
 void flow_stream_init(struct flow_stream *, struct flow *);
@@ -46,6 +48,12 @@ void flow_stream_release(struct flow_stream *);
 static inline size_t flow_stream_span(const struct flow_stream *s)
 {
 	return (size_t)(s->next - s->first);
+}
+
+/* False if the link is empty, apart from bare probes. */
+static inline bool flow_stream_carries_data(const struct flow_stream *s)
+{
+	return s->in_flight && s->first < s->data_end;
 }
 
 /* Counts a whole message as in flight, until the fragment after it is acknowledged. */
