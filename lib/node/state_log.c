@@ -291,7 +291,7 @@ void state_log_step(struct node *n, const struct stepped *s)
 		watch_members(n);
 	l->replaying &= s->config_pending;
 	/* When the whole cluster stops, the others exit while the leader still tries to hand over.  That is not an outage. */
-	if (!n->signal || s->cause != EVENT_TICK)
+	if (!n->signal || (s->cause != EVENT_TICK && s->cause != EVENT_PEER_DOWN))
 		watch_election(n, s, term_before);
 	if (*s->leader)
 		watch_leader(n, s);
