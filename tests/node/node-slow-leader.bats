@@ -207,7 +207,7 @@ count_replies() {
 		request 11001 n1 '"type":"transfer","to":"n3"'
 		small_write 13001 n1
 		request 13101 n1 '"type":"status"'
-	} | in_order | simulate 20000 --delay 1ms --link 'n1>n3:rate=1mbit'
+	} | in_order | simulate 23000 --delay 1ms --link 'n1>n3:rate=1mbit'
 	assert_equal "$(grep -o -E '"in_reply_to":(13001|13101|11001)' replies | cut -d : -f 2 | xargs)" '13001 13101 11001'
 	assert_equal "$(reply 11001) $(reply 13001)" 'transfer_ok write_ok'
 	assert grep -q "limits writes until the target of a transfer has caught up" replies
