@@ -200,7 +200,8 @@ static void cover(struct flow_stream *s, struct flow_slot *slot, struct coverage
  * A receiver that lacks memory or ranges replies to a probe without listing it.  Each probe causes only one repetition.  Otherwise
  * the duplicate acknowledgments in the queue of a slow link would each cause another, and that queue would never drain.
  *
- * The repetition of a bare probe is usually needless, and then causes the next duplicate.  No round trip would be measured again.
+ * A needless repetition of a probe causes one more duplicate, which is ignored.  Otherwise every probe would be repeated, and a
+ * repeated probe measures no round trip.
  */
 static void repeat_first_after_probe(struct flow_stream *s)
 {

@@ -39,7 +39,7 @@ struct flow_stream {
 	uint64_t sent_ns;               /* of the last transmission */
 	unsigned probes;                /* since the last acknowledgment */
 	uint64_t probed_order;          /* of the last transmission before the latest of them */
-	bool expects_duplicate;         /* an acknowledgment, because a duplicate has caused a probe to be repeated */
+	bool expects_duplicate;         /* a probe was repeated, so one duplicate acknowledgment is no sign of a loss */
 };
 
 void flow_stream_init(struct flow_stream *, struct flow *);

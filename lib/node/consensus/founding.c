@@ -316,8 +316,8 @@ static bool vouches_for_doubtful_list(const struct consensus *c, const struct wi
 }
 
 /*
- * With the replies to its hellos, an outsider could become a voter of the member list that it was started with.  One that has had
- * them all was removed before its first entry.  It needs another reply to adopt the cluster id, or it could never join again.
+ * Replies could make an outsider a voter of its own member list.  An outsider that already has all replies is an initial member
+ * that was removed before its first entry.  To join again, that node needs one more reply, from which it adopts the cluster id.
  */
 static bool could_make_outsider_vote(const struct consensus *c)
 {

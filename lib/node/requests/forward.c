@@ -368,7 +368,7 @@ static void repeat_if_safe(struct requests *r, struct queue *queue)
 	queue_pop_done(queue);
 }
 
-/* The requests for the former leader would delay an election.  If that fails, they continue, so that the node can return them. */
+/* The requests for the former leader would delay an election.  The pause has a limit, so that the former leader can return them. */
 static void set_pause(struct requests *r, bool is_paused)
 {
 	r->forwarded->pause_end_ns = is_paused ? r->env->now_ns + PAUSE_TIMEOUTS * r->env->options->election_max_ns : 0;

@@ -100,8 +100,9 @@ static void survey(const struct quorum *q, struct survey *v)
 }
 
 /*
- * With flexible quorums, an election may need more voters than a commit.  The state must fit at those too, even at silent ones,
- * or no change of voters could complete.  The log need not, so that deletes can always end such a shortage.
+ * With flexible quorums, an election may need more voters than a commit.  The state must fit at those too, or no change of
+ * voters could complete.  A voter whose report has expired counts as having room, and may stall when it returns.  The log need not
+ * fit at them, so that deletes can always end such a shortage.
  */
 static bool suffices(const struct quorum *q, const struct survey *v, uint64_t set, uint64_t with_room, bool is_log)
 {
