@@ -303,9 +303,11 @@ netfault: node 'n1' ended with status 0"
 
 @test "once stdout is gone, what nodes still say is no loss of the network's" {
 	# Its last words are for a client that cannot hear them.
+	# It does not wait in `read`: bash defers the trap of a signal that arrives just before read(2) until that call returns.
 	cat >talker <<'END'
 trap 'echo "{\"src\":\"n1\",\"dest\":\"c1\",\"body\":{\"type\":\"late\"}}"; exit 0' TERM
-while read -r line; do case $line in *'"c1"'*) echo "{\"src\":\"n1\",\"dest\":\"c1\",\"body\":{\"type\":\"now\"}}" ;; esac; done
+grep -q '"c1"' && echo '{"src":"n1","dest":"c1","body":{"type":"now"}}'
+while :; do sleep 0.05; done 2>/dev/null
 END
 	run --separate-stderr bash -c 'exec netfault -n 1 --drain 60s -- bash talker < <(echo "$1"; sleep 1) >/dev/full' bash "$(message c1 n1 read '"msg_id":1')"
 	assert_failure 4
