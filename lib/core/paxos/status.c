@@ -3,6 +3,7 @@
 #include "lib/core/paxos/instance.h"
 #include "lib/core/paxos/registers/requests.h"
 #include "lib/core/paxos/registers/table.h"
+#include "lib/core/paxos/state/cluster.h"
 #include "lib/core/paxos/state/quorum.h"
 
 /* --- Leadership --- */
@@ -165,12 +166,9 @@ bool paxos_can_choose(const struct paxos *px, uint64_t members)
 
 bool paxos_never_leads(const struct paxos *px, const char *name)
 {
-	const struct paxos_server *s = &px->server;
+	const struct paxos_peer *p = paxos_peer_find(&px->server, name);
 
-	for (const struct paxos_peer *p = s->peer; p < s->peer + s->peer_count; p++)
-		if (paxos_name_is(p->name, name))
-			return p->roles.never_leads;
-	return false;
+	return p && p->roles.never_leads;
 }
 
 /* --- Incarnations --- */

@@ -2,7 +2,7 @@
 #include "lib/core/paxos/state/cluster.h"
 #include "lib/core/paxos/state/progress.h"
 
-struct paxos_peer *paxos_peer_find(struct paxos_server *s, const char *name)
+struct paxos_peer *paxos_peer_find(const struct paxos_server *s, const char *name)
 {
 	for (uint32_t i = 0; i < s->peer_count; i++)
 		if (paxos_name_is(s->peer[i].name, name))

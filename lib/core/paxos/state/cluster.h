@@ -12,7 +12,7 @@
 #include "lib/core/paxos/state/server.h"
 
 /* nullptr for this server, and for an unknown name. */
-struct paxos_peer *paxos_peer_find(struct paxos_server *, const char *name);
+struct paxos_peer *paxos_peer_find(const struct paxos_server *, const char *name);
 /* Only for a server that is not a member.  The last peer moves into its place. */
 void paxos_peer_drop(struct paxos_server *, struct paxos_peer *);
 
