@@ -69,6 +69,20 @@ static bool has_waiting(const struct flow_sender *s)
 	return false;
 }
 
+/* False if the lane is empty, paused or at a closed gate. */
+static bool waits_for_link(const struct flow_sender *s, const struct flow_lane *lane)
+{
+	return lane->waiting.head && lane->waiting.head->gate <= s->gate && !(s->flow->paused_lanes >> (lane - s->lane) & 1);
+}
+
+static bool has_backlog(const struct flow_sender *s)
+{
+	for (unsigned i = 0; i < FLOW_LANES; i++)
+		if (waits_for_link(s, &s->lane[i]))
+			return true;
+	return false;
+}
+
 /* While nothing measures the link, short messages are assumed to leave it at a low rate.  Those of a backlog must cause probes. */
 static void pass_time(struct flow_sender *s, uint64_t now_ns)
 {
@@ -77,7 +91,7 @@ static void pass_time(struct flow_sender *s, uint64_t now_ns)
 	if (!flow_stream_span(&s->stream)) {
 		uint64_t gone = MIN(now_ns - s->now_ns, 1000 * SECOND_NS) * FLOW_UNMEASURED_RATE / SECOND_NS;
 
-		if (!has_waiting(s))
+		if (!has_backlog(s))
 			s->stream.short_bytes -= MIN(s->stream.short_bytes, gone);
 		if (flow_window_age(&s->stream.window, now_ns))
 			s->stream.short_bytes = MIN(s->stream.short_bytes, s->stream.window.size / 4);
@@ -240,9 +254,7 @@ static struct flow_lane *next_lane(struct flow_sender *s, uint64_t now_ns)
 	struct flow_lane *best = nullptr;
 
 	for (struct flow_lane *lane = s->lane; lane < s->lane + FLOW_LANES; lane++) {
-		if (!lane->waiting.head || lane->waiting.head->gate > s->gate || (best && best->served <= lane->served))
-			continue;
-		if (s->flow->paused_lanes >> (lane - s->lane) & 1)
+		if (!waits_for_link(s, lane) || (best && best->served <= lane->served))
 			continue;
 		if (first_goes_whole(s, lane, now_ns) ? keeps_order(s, lane, now_ns) : may_send_fragment(s))
 			best = lane;

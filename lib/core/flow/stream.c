@@ -48,6 +48,8 @@ void flow_stream_send_whole(struct flow_stream *s, size_t bytes, uint64_t now_ns
 
 static void transmit(struct flow_stream *s, struct flow_slot *slot, uint64_t now_ns)
 {
+	if (slot->fragment.len || s->short_bytes > s->window.flow->fragment_bytes / 4)
+		s->data_end = MAX(s->data_end, slot->fragment.seq + 1);
 	slot->bytes = s->short_bytes + slot->fragment.len + MIN(HEADER_BYTES, s->window.flow->fragment_bytes / 4);
 	slot->earlier_bytes = slot->fragment.len && now_ns - s->short_ns > BURST_NS ? s->short_bytes : 0;
 	s->short_bytes = 0;
@@ -60,7 +62,6 @@ static void transmit(struct flow_stream *s, struct flow_slot *slot, uint64_t now
 void flow_stream_send(struct flow_stream *s, struct flow_fragment *fragment, bool backlogged, uint64_t now_ns)
 {
 	bool unloaded = flow_window_must_drain(&s->window, now_ns) ? !flow_stream_carries_data(s) : !s->in_flight && !s->short_bytes;
-	bool has_data = fragment->len || s->short_bytes > s->window.flow->fragment_bytes / 4;
 	struct flow_slot *slot;
 
 	assert(flow_stream_span(s) < FLOW_SPAN_MAX);
@@ -73,8 +74,6 @@ void flow_stream_send(struct flow_stream *s, struct flow_fragment *fragment, boo
 	slot = slot_of(s, fragment->seq);
 	*slot = (struct flow_slot){ .fragment = *fragment, .first_sent_ns = now_ns, .unloaded = unloaded, .backlogged = backlogged };
 	transmit(s, slot, now_ns);
-	if (has_data)
-		s->data_end = s->next;
 	if (unloaded)
 		s->window.base_at_ns = now_ns;
 }

@@ -1,6 +1,7 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick,sanitized-long */
 /* lib/core/flow in scenarios: the speed and the delay on several links, faults, old peers, and the receiver's limits. */
 #include "lib/core/flow/labels.h"
+#include "lib/core/flow/stream.h"
 #include "tests/node/unit/flow_rig.h"
 
 static const struct link slow = { .mbit = 10, .round_trip_ns = 80 * MS };
@@ -189,16 +190,49 @@ static void two_senders_share_a_link_and_keep_its_queue_short(void **state)
 
 /* --- Short messages and lanes --- */
 
-static void sparse_short_messages_cause_no_other_line(void **state)
+static void offer_sparse_short_messages(void)
 {
-	(void)state;
-	rig_start(slow);
 	for (int i = 0; i < 2000; i++) {
 		offer(0, 1000);
 		run_for(10 * MS);
 	}
 	assert_int_equal(rig.wholes, 2000);
 	assert_int_equal(rig.fragments + rig.probes, 0);
+}
+
+static void sparse_short_messages_cause_no_other_line(void **state)
+{
+	(void)state;
+	rig_start(slow);
+	offer_sparse_short_messages();
+}
+
+static void a_gated_or_paused_lane_is_not_a_backlog_of_the_link(void **state)
+{
+	(void)state;
+	rig_start(slow);
+	rig.here.paused_lanes = 1 << 2;
+	offer_gated(1, 50000, 7);
+	offer(2, 50000);
+	offer_sparse_short_messages();
+}
+
+/* Otherwise a drain would end early, and measure the base round trip through a queue. */
+static void a_repeated_probe_carries_the_short_messages_before_it(void **state)
+{
+	struct flow_stream stream;
+
+	(void)state;
+	rig_start(slow);
+	flow_stream_init(&stream, &rig.here);
+	flow_stream_send(&stream, &(struct flow_fragment){}, false, SECOND);
+	flow_stream_send(&stream, &(struct flow_fragment){}, false, SECOND);
+	flow_stream_ack(&stream, &(struct flow_ack){ .ranges = 1, .range = { { 1, 1 } } }, SECOND + 80 * MS);
+	flow_stream_find_losses(&stream, 2 * SECOND);
+	flow_stream_send_whole(&stream, 8000, 2 * SECOND);
+	flow_stream_resend(&stream, 2 * SECOND);
+	assert_true(flow_stream_carries_data(&stream));
+	flow_stream_release(&stream);
 }
 
 static void a_burst_of_short_messages_waits_for_the_window_and_stays_whole(void **state)
@@ -643,6 +677,8 @@ int main(void)
 		FLOW_TEST(a_link_that_was_fast_is_measured_again_after_a_pause),
 		FLOW_TEST(two_senders_share_a_link_and_keep_its_queue_short),
 		FLOW_TEST(sparse_short_messages_cause_no_other_line),
+		FLOW_TEST(a_gated_or_paused_lane_is_not_a_backlog_of_the_link),
+		FLOW_TEST(a_repeated_probe_carries_the_short_messages_before_it),
 		FLOW_TEST(a_burst_of_short_messages_waits_for_the_window_and_stays_whole),
 		FLOW_TEST(a_lane_keeps_its_order_and_does_not_block_the_others),
 		FLOW_TEST(a_short_message_does_not_overtake_lost_fragments),
