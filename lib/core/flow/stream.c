@@ -54,6 +54,7 @@ static void transmit(struct flow_stream *s, struct flow_slot *slot, uint64_t now
 	slot->earlier_bytes = slot->fragment.len && now_ns - s->short_ns > BURST_NS ? s->short_bytes : 0;
 	s->short_bytes = 0;
 	slot->state = FLOW_IN_FLIGHT;
+	slot->presumed_loss_ns = 0;
 	slot->order = ++s->order;
 	slot->sent_ns = s->sent_ns = now_ns;
 	s->in_flight += slot->bytes;
@@ -74,6 +75,7 @@ void flow_stream_send(struct flow_stream *s, struct flow_fragment *fragment, boo
 	slot = slot_of(s, fragment->seq);
 	*slot = (struct flow_slot){ .fragment = *fragment, .first_sent_ns = now_ns, .unloaded = unloaded, .backlogged = backlogged };
 	transmit(s, slot, now_ns);
+	slot->first_order = slot->order;
 	if (unloaded)
 		s->window.base_at_ns = now_ns;
 }
@@ -122,19 +124,26 @@ void flow_stream_find_losses(struct flow_stream *s, uint64_t now_ns)
 	const struct flow_window *w = &s->window;
 	uint64_t round_trip_ns = MAX(w->mean_ns, w->last_ns);
 	uint64_t wait_ns = round_trip_ns + MAX(round_trip_ns / 4 + 2 * w->jitter_ns, s->reorder_ns);
+	uint64_t latest = MAX(s->acked_order, s->presumed_order);
 
 	s->loss_ns = UINT64_MAX;
 	for (uint64_t seq = s->first; seq < s->next; seq++) {
 		struct flow_slot *slot = slot_of(s, seq);
+		uint64_t due_ns = slot->sent_ns + wait_ns;
 
 		/* First transmissions are in order. */
-		if (slot->order > s->acked_order && !slot->repeated)
+		if (slot->order > latest && !slot->repeated)
 			break;
-		if (slot->state != FLOW_IN_FLIGHT || slot->order > s->acked_order)
+		if (slot->state != FLOW_IN_FLIGHT || slot->order > latest)
 			continue;
 		s->disorder_ns = now_ns;
-		if (now_ns < slot->sent_ns + wait_ns) {
-			s->loss_ns = MIN(s->loss_ns, slot->sent_ns + wait_ns);
+		if (slot->order > s->acked_order) {
+			if (!slot->presumed_loss_ns)
+				slot->presumed_loss_ns = slot->sent_ns + s->presumed_wait_ns;
+			due_ns = MAX(due_ns, slot->presumed_loss_ns);
+		}
+		if (now_ns < due_ns) {
+			s->loss_ns = MIN(s->loss_ns, due_ns);
 			continue;
 		}
 		mark_lost(s, slot);
@@ -162,10 +171,21 @@ static void note_reordering(struct flow_stream *s, const struct flow_slot *slot,
 		s->reorder_ns = MAX(s->reorder_ns, MIN((took_ns - usual_ns) / 4 * 5, s->window.flow->reorder_max_ns));
 }
 
+/* If acknowledgments queue, this one may belong to the original.  The later fragments then take as long as that one did. */
+static void presume_repetition_arrived(struct flow_stream *s, const struct flow_slot *slot, uint64_t now_ns)
+{
+	uint64_t took_ns = now_ns - slot->first_sent_ns;
+
+	if (slot->order < s->presumed_order)
+		return;
+	s->presumed_order = slot->order;
+	s->presumed_wait_ns = took_ns + MIN(took_ns, s->window.flow->reorder_max_ns);
+}
+
 static void cover(struct flow_stream *s, struct flow_slot *slot, struct coverage *c, uint64_t now_ns)
 {
 	/* An acknowledgment that comes sooner than a round trip after a retransmission belongs to the original. */
-	bool too_soon = slot->repeated && now_ns - slot->sent_ns < s->window.base_ns;
+	bool too_soon = slot->repeated && now_ns - slot->sent_ns < s->window.least_ns;
 
 	if (slot->state == FLOW_ACKED)
 		return;
@@ -178,8 +198,9 @@ static void cover(struct flow_stream *s, struct flow_slot *slot, struct coverage
 	else
 		s->in_flight -= slot->bytes;
 	slot->state = FLOW_ACKED;
-	if (!too_soon)
-		c->order = MAX(c->order, slot->order);
+	c->order = MAX(c->order, slot->first_order);
+	if (slot->repeated && !too_soon)
+		presume_repetition_arrived(s, slot, now_ns);
 	if (slot->fragment.len)
 		c->lanes |= 1U << slot->fragment.lane;
 	c->sample.bytes += slot->bytes;

@@ -3,6 +3,9 @@
  *
  * A fragment is lost if one that was sent later is acknowledged, and it is overdue by more than the link has been seen
  * to reorder (RFC 8985).  Only that causes a retransmission.  If nothing is acknowledged, a probe is sent instead.
+ *
+ * An acknowledgment does not show which transmission of a fragment has arrived.  So a repetition is only *presumed* to have
+ * overtaken the fragments before it, and those get more time.
  */
 #ifndef FLOW_STREAM_H
 #define FLOW_STREAM_H
@@ -15,7 +18,8 @@ struct flow_slot {
 	size_t bytes;                   /* on the link, with the short messages that were sent since the fragment before */
 	size_t earlier_bytes;           /* see struct flow_sample */
 	uint64_t first_sent_ns, sent_ns;
-	uint64_t order;                 /* counts all transmissions */
+	uint64_t first_order, order;    /* they count all transmissions */
+	uint64_t presumed_loss_ns;      /* set by the first repetition that may have overtaken it; 0: none has */
 	enum { FLOW_IN_FLIGHT, FLOW_LOST, FLOW_ACKED } state;
 	bool repeated, unloaded, backlogged;
 };
@@ -32,6 +36,8 @@ struct flow_stream {
 	size_t short_bytes;             /* of the whole messages after it */
 	uint64_t short_ns;              /* when the first of those was sent */
 	uint64_t order, acked_order;    /* of the last transmission, and of the last one that has arrived */
+	uint64_t presumed_order;        /* of the last repetition whose fragment has arrived, perhaps as the original */
+	uint64_t presumed_wait_ns;      /* after which a fragment that only this repetition has overtaken counts as lost */
 	uint64_t reorder_ns;            /* how long an overtaken fragment was overdue; each real loss lowers it */
 	uint64_t loss_ns;               /* when an overtaken fragment counts as lost; UINT64_MAX: there is none */
 	uint64_t disorder_ns;           /* when a fragment was last overtaken; 0: never */
