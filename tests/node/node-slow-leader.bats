@@ -195,7 +195,10 @@ count_replies() {
 }
 
 @test "equal links that lose packets, or have a short queue, cause no handover" {
-	writes 5000 100 100 n2 100000 | simulate 15000 --delay 30ms --loss 10%
+	{
+		writes 5000 100 100 n2 100000
+		writes 5007 250 40 n2 1
+	} | in_order | simulate 15000 --delay 30ms --loss 10%
 	refute grep "cannot carry" log
 	overload 5000 20000 n1 | simulate 20000 --delay 1ms --rate 1mbit,8K
 	refute grep "cannot carry" log

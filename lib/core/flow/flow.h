@@ -8,7 +8,8 @@
  * Each message belongs to a lane.  A lane keeps its order, and the lanes share the window equally.  Only a message
  * that waits at a closed gate is overtaken, so that a hung disk delays nothing that needs no flush.
  *
- *     a short message   is sent whole, unchanged and once.  The network may lose it.
+ *     a short message   is sent whole, unchanged and once.  The network may lose it.  Between long messages on a link that
+ *                       loses or reorders, it is treated as a long one.
  *     a long message    is cut into fragments.  All fragments to one peer are numbered, and form a stream.  The
  *                       receiver acknowledges them, and delivers each message once and in order.
  *     a probe           is a fragment without data.  Its acknowledgment shows that the bytes before it have left the
@@ -43,7 +44,7 @@ struct flow_usage { size_t bytes, early; };
 
 /* The settings and totals that all senders and receivers of a node share. */
 struct flow {
-	size_t short_bytes;             /* a message of at most this length is never cut */
+	size_t short_bytes;             /* the longest short message */
 	size_t fragment_bytes;          /* the least; at least 4.  A fast link gets fragments of up to 8 times this */
 	size_t window_bytes;            /* the window of a link that has not been measured recently */
 	size_t message_bytes;           /* the longest message that a receiver accepts */

@@ -10,7 +10,7 @@
 static const uint64_t SECOND_NS = 1000000000;
 static const uint64_t PACE_SLACK_NS = 2000000;  /* the caller's timers may be this late */
 
-enum { BACKLOG_WINDOWS_MIN = 8 };
+enum { BACKLOG_WINDOWS_MIN = 8, LOOKAHEAD_MESSAGES = 32 };
 
 struct flow_sender {
 	struct flow *flow;
@@ -242,11 +242,20 @@ static bool may_send_fragment(const struct flow_sender *s)
 	return flow_stream_span(stream) < FLOW_SPAN_MAX / 2;
 }
 
+static bool precedes_long_message(const struct flow_sender *s, const struct flow_copy *m)
+{
+	for (unsigned i = 0; m && i < LOOKAHEAD_MESSAGES; i++, m = m->next)
+		if (m->len > s->flow->short_bytes)
+			return true;
+	return false;
+}
+
+/* Between long messages, a short one is cut too if it would otherwise idle the link until all earlier losses are repaired. */
 static bool first_goes_whole(const struct flow_sender *s, const struct flow_lane *lane, uint64_t now_ns)
 {
 	const struct flow_copy *m = lane->waiting.head;
 
-	return !m->sent && goes_whole(s, m->len, m->tracked, now_ns);
+	return !m->sent && goes_whole(s, m->len, m->tracked, now_ns) && (keeps_order(s, lane, now_ns) || !precedes_long_message(s, m));
 }
 
 static struct flow_lane *next_lane(struct flow_sender *s, uint64_t now_ns)
@@ -271,7 +280,7 @@ static void pace(struct flow_sender *s, size_t bytes, uint64_t now_ns)
 
 static void output_fragment(struct flow_sender *s, struct flow_fragment fragment, uint64_t now_ns, struct flow_output *out)
 {
-	bool backlogged = fragment.len || has_waiting(s) || s->stream.in_flight > s->stream.window.size / 2;
+	bool backlogged = fragment.len || has_backlog(s) || s->stream.in_flight > s->stream.window.size / 2;
 
 	s->wants_probe = false;
 	flow_stream_send(&s->stream, &fragment, backlogged, now_ns);
@@ -377,7 +386,7 @@ bool flow_sender_next(struct flow_sender *s, uint64_t now_ns, struct flow_output
 	give_up_on_silence(s, now_ns);
 	has_output = next_unloaded_probe(s, now_ns, out) || next_repetition(s, now_ns, out) || next_probe(s, now_ns, out) ||
 		     next_message(s, now_ns, out);
-	if (has_waiting(s))
+	if (has_backlog(s))
 		s->waiting_ns = now_ns;
 	return has_output;
 }

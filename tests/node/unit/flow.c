@@ -1,7 +1,6 @@
 /* tags=tool:raft-node,tool:paxos-node,tier:quick,sanitized-long */
 /* lib/core/flow in scenarios: the speed and the delay on several links, faults, old peers, and the receiver's limits. */
 #include "lib/core/flow/labels.h"
-#include "lib/core/flow/stream.h"
 #include "tests/node/unit/flow_rig.h"
 
 static const struct link slow = { .mbit = 10, .round_trip_ns = 80 * MS };
@@ -64,6 +63,19 @@ static void loss_and_jitter_cost_few_repetitions(void **state)
 {
 	(void)state;
 	for_each_link(fill_faulty_link);
+}
+
+static void short_messages_between_long_ones_do_not_idle_a_lossy_link(void **state)
+{
+	(void)state;
+	rig_start((struct link){ .mbit = 10, .round_trip_ns = 80 * MS, .loss = 5 });
+	run_until_delivered(offer(0, 500000));
+	for (int i = 0; i < 100; i++) {
+		offer(0, 100);
+		offer(0, 50000);
+	}
+	assert_in_range(100 * wire_ns(offered_bytes() - 500000) / run_until_delivered(rig.messages), 70, 100);
+	assert_int_equal(rig.overtaken, 0);
 }
 
 static void fill_link_with_short_queue(struct link link)
@@ -215,24 +227,12 @@ static void a_gated_or_paused_lane_is_not_a_backlog_of_the_link(void **state)
 	offer_gated(1, 50000, 7);
 	offer(2, 50000);
 	offer_sparse_short_messages();
-}
-
-/* Otherwise a drain would end early, and measure the base round trip through a queue. */
-static void a_repeated_probe_carries_the_short_messages_before_it(void **state)
-{
-	struct flow_stream stream;
-
-	(void)state;
-	rig_start(slow);
-	flow_stream_init(&stream, &rig.here);
-	flow_stream_send(&stream, &(struct flow_fragment){}, false, SECOND);
-	flow_stream_send(&stream, &(struct flow_fragment){}, false, SECOND);
-	flow_stream_ack(&stream, &(struct flow_ack){ .ranges = 1, .range = { { 1, 1 } } }, SECOND + 80 * MS);
-	flow_stream_find_losses(&stream, 2 * SECOND);
-	flow_stream_send_whole(&stream, 8000, 2 * SECOND);
-	flow_stream_resend(&stream, 2 * SECOND);
-	assert_true(flow_stream_carries_data(&stream));
-	flow_stream_release(&stream);
+	for (int i = 0; i < 200; i++) {
+		offer(0, 1000);
+		flow_sender_measure_if_idle(rig.sender);
+		run_for(10 * MS);
+	}
+	assert_int_equal(flow_sender_load(rig.sender, 0, rig.now_ns).capacity, 0);
 }
 
 static void a_burst_of_short_messages_waits_for_the_window_and_stays_whole(void **state)
@@ -670,6 +670,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		FLOW_TEST(a_transfer_fills_the_link_and_delays_heartbeats_briefly),
 		FLOW_TEST(loss_and_jitter_cost_few_repetitions),
+		FLOW_TEST(short_messages_between_long_ones_do_not_idle_a_lossy_link),
 		FLOW_TEST(a_link_that_drops_on_overflow_is_filled_too),
 		FLOW_TEST(the_window_follows_a_changing_rate),
 		FLOW_TEST(the_window_follows_a_longer_route),
@@ -678,7 +679,6 @@ int main(void)
 		FLOW_TEST(two_senders_share_a_link_and_keep_its_queue_short),
 		FLOW_TEST(sparse_short_messages_cause_no_other_line),
 		FLOW_TEST(a_gated_or_paused_lane_is_not_a_backlog_of_the_link),
-		FLOW_TEST(a_repeated_probe_carries_the_short_messages_before_it),
 		FLOW_TEST(a_burst_of_short_messages_waits_for_the_window_and_stays_whole),
 		FLOW_TEST(a_lane_keeps_its_order_and_does_not_block_the_others),
 		FLOW_TEST(a_short_message_does_not_overtake_lost_fragments),
