@@ -204,6 +204,12 @@ count_replies() {
 	refute grep "cannot carry" log
 }
 
+@test "surveys do not keep the slow uplinks of followers full while the leader needs their acknowledgments" {
+	writes 5000 50 200 n1 60000 | simulate 20000 --delay 10ms --link 'n2>n*:rate=300kbit' --link 'n3>n*:rate=300kbit'
+	assert [ "$(count_replies write_ok)" -ge 140 ]
+	assert_no_election n1 n2 n3
+}
+
 @test "a transfer to a follower that lags far behind throttles large writes, and small ones continue" {
 	{
 		writes 5000 100 200 n1 25000

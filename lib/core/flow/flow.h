@@ -135,6 +135,8 @@ void flow_sender_open_gate(struct flow_sender *, uint64_t gate);
 void flow_sender_cancel(struct flow_sender *, unsigned lane);
 /* The same for the messages after the one whose label has this subject and end, or for all if there is none. */
 void flow_sender_cancel_after(struct flow_sender *, unsigned lane, uint64_t subject, uint64_t end);
+/* Drops only the messages that can expire, have no label and have not started. */
+void flow_sender_expire_unlabelled(struct flow_sender *, unsigned lane);
 
 /* A message is in transit while it is queued, or has fragments that are not acknowledged. */
 struct flow_transit {

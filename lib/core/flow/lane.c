@@ -216,6 +216,15 @@ void flow_lane_expire(struct flow_lane *lane, uint64_t before_ns)
 		expire(lane, lane->waiting.head);
 }
 
+void flow_lane_expire_unlabelled(struct flow_lane *lane)
+{
+	for (struct flow_copy *m = lane->waiting.head, *next; m; m = next) {
+		next = m->next;
+		if (can_expire(m) && !m->item.label.subject)
+			expire(lane, m);
+	}
+}
+
 void flow_lane_clear(struct flow_lane *lane)
 {
 	flow_lane_cancel(lane);

@@ -47,6 +47,8 @@ void flow_lane_rewind(struct flow_lane *);
 void flow_lane_mark_stale(struct flow_lane *, uint64_t before_ns);
 /* Drops messages that can expire from the front of the queue, if they were queued before this time and have not started. */
 void flow_lane_expire(struct flow_lane *, uint64_t before_ns);
+/* Drops all messages that can expire, have no label and have not started. */
+void flow_lane_expire_unlabelled(struct flow_lane *);
 void flow_lane_clear(struct flow_lane *);
 
 #endif

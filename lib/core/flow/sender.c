@@ -221,6 +221,11 @@ void flow_sender_cancel_after(struct flow_sender *s, unsigned lane, uint64_t sub
 	flow_lane_acknowledge(&s->lane[lane], s->stream.first);
 }
 
+void flow_sender_expire_unlabelled(struct flow_sender *s, unsigned lane)
+{
+	flow_lane_expire_unlabelled(&s->lane[lane]);
+}
+
 /* --- Outputs --- */
 
 /* Returns true if the time has come.  Otherwise it becomes a deadline. */

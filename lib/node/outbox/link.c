@@ -281,6 +281,12 @@ void outbox_cancel_after(struct outbox *o, const char *peer, enum lane lane, uin
 		flow_sender_cancel_after(l->sender, lane, subject, end);
 }
 
+void outbox_expire_unlabelled(struct outbox *o, enum lane lane)
+{
+	for (size_t i = 0; i < o->links.count; i++)
+		flow_sender_expire_unlabelled(o->links.link[i].sender, lane);
+}
+
 void outbox_measure_link(struct outbox *o, const char *peer)
 {
 	struct link *l = find(o, wire_text_of(peer));

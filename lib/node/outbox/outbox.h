@@ -106,6 +106,8 @@ void outbox_pause_forwards(struct outbox *, bool is_paused);
 void outbox_cancel(struct outbox *, const char *peer, enum lane);
 /* See flow_sender_cancel_after. */
 void outbox_cancel_after(struct outbox *, const char *peer, enum lane, uint64_t subject, uint64_t end);
+/* For all peers: see flow_sender_expire_unlabelled. */
+void outbox_expire_unlabelled(struct outbox *, enum lane);
 /* See flow_sender_measure. */
 void outbox_measure_link(struct outbox *, const char *peer);
 void outbox_measure_idle_links(struct outbox *);

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ABSTAIN_PERIODS = 9, KEPT_PERIODS = 4, LOAD_PERIODS = 2 };
+enum { ABSTAIN_PERIODS = 9, KEPT_PERIODS = 4, LOAD_PERIODS = 2, HOPELESS_FACTOR = 4 };
 
 enum purpose : uint8_t { FOR_NOTHING, FOR_SURVEY, FOR_COMPLAINT, FOR_RETURN };
 
@@ -116,6 +116,15 @@ static bool may_succeed(struct requests *r)
 	       readiness_is_fit(r) && !storage_is_stuck(r->storage);
 }
 
+/* On an uplink that is far too slow, each probe delays the acknowledgments, and so slows down the leader that needs them. */
+static bool is_hopeless(const struct requests *r, uint64_t rate)
+{
+	const struct probe_result *result = link_probe_result(r);
+
+	return result->finished_ns && r->env->now_ns - result->finished_ns < ABSTAIN_PERIODS * backlog_period_ns(r) &&
+	       HOPELESS_FACTOR * result->most_bytes < link_bytes_in(earlier(rate, result->rate), backlog_period_ns(r));
+}
+
 static void join_survey(struct requests *r, uint64_t survey, uint64_t rate)
 {
 	struct follower_links *f = r->follower_links;
@@ -126,7 +135,7 @@ static void join_survey(struct requests *r, uint64_t survey, uint64_t rate)
 	f->survey = survey;
 	f->purpose = FOR_NOTHING;
 	f->next_probe_ns = later(f->next_probe_ns, r->env->now_ns + 2 * backlog_period_ns(r));
-	if (may_succeed(r))
+	if (may_succeed(r) && !is_hopeless(r, rate))
 		probe(r, FOR_SURVEY, rate);
 }
 

@@ -2,7 +2,8 @@
  * follower_links: decides when a follower probes its links, and sends and reads the field `links`.  slow_leader.h has the terms.
  *
  * A follower probes for three reasons:
- * - Its leader runs a survey.  It takes no part if it is unfit to lead, or has only just given way.
+ * - Its leader runs a survey.  It takes no part if it is unfit to lead, has only just given way, or has just found
+ *   all its links far too slow.
  * - Its link to the leader is overloaded.  The result can be a complaint.
  * - It has a higher priority than its leader, but has once given way or failed in a survey.  It is not ready to lead (readiness.h)
  *   while the load exceeds what its links have been seen to carry.

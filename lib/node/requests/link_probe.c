@@ -49,10 +49,17 @@ static void send_piece(struct requests *r, const char *peer, struct probed_link 
 	link->sent += len;
 }
 
+/* A link that is far slower than the rate would otherwise stay full for seconds after the probe. */
+static void drop_padding(struct requests *r)
+{
+	outbox_expire_unlabelled(r->outbox, LANE_TRANSFERS);
+}
+
 void link_probe_start(struct requests *r, uint64_t rate)
 {
 	struct link_probe *p = r->link_probe;
 
+	link_probe_stop(r);
 	*p = (struct link_probe){ .started_ns = r->env->now_ns, .step_ns = r->env->now_ns + STEP_NS, .result.rate = rate };
 	consensus_members(r->consensus, &p->members);
 	for (uint32_t i = 0; i < p->members.count; i++) {
@@ -72,6 +79,8 @@ void link_probe_start(struct requests *r, uint64_t rate)
 
 void link_probe_stop(struct requests *r)
 {
+	if (r->link_probe->running)
+		drop_padding(r);
 	r->link_probe->running = 0;
 }
 
@@ -168,6 +177,17 @@ static bool advance(struct requests *r, uint32_t i)
 	return true;
 }
 
+static void finish_probe(struct requests *r)
+{
+	struct link_probe *p = r->link_probe;
+
+	p->result.finished_ns = r->env->now_ns;
+	for (uint32_t i = 0; i < p->members.count; i++)
+		if (p->link[i].sent)
+			p->result.most_bytes = later(p->result.most_bytes, delivered(r, p->members.member[i].name) - p->link[i].first);
+	drop_padding(r);
+}
+
 /* --- The class --- */
 
 static struct queue *open_class(struct requests *r)
@@ -187,7 +207,7 @@ static void turn(struct requests *r)
 
 	/* The padding would delay a new leader's entries, and the promises of an election. */
 	if (p->running && !consensus_can_forward(r->consensus))
-		p->running = 0;
+		link_probe_stop(r);
 	if (!p->running)
 		return;
 	p->step_ns = r->env->now_ns + STEP_NS;
@@ -198,7 +218,7 @@ static void turn(struct requests *r)
 	if (p->result.reaches_quorum)
 		p->running &= ~p->leader;
 	if (!p->running)
-		p->result.finished_ns = r->env->now_ns;
+		finish_probe(r);
 }
 
 static uint64_t deadline(const struct requests *r)

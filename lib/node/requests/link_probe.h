@@ -10,6 +10,7 @@
  * - The padding in flight is what that rate delivers in a round trip and the shortest election timeout, or 30 ms to the leader.
  * - The link to a congested leader gets less padding, and counts as fast only if no quorum is possible without it.
  * - A probe ends within a period and an election timeout.  It does not wait for the link to the leader if a quorum is fast.
+ * - No padding starts to leave after the end of its probe.
  */
 #ifndef NODE_REQUESTS_LINK_PROBE_H
 #define NODE_REQUESTS_LINK_PROBE_H
@@ -27,6 +28,7 @@ struct probe_result {
 	uint64_t finished_ns;           /* 0: there is no result */
 	struct members fast;            /* the voters behind fast links */
 	uint64_t round_trip_ns;         /* of the first padding, on the slowest of those links that does not go to the leader */
+	uint64_t most_bytes;            /* that any one link has delivered */
 	bool reaches_quorum;            /* those and this node are a quorum */
 };
 

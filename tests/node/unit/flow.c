@@ -567,6 +567,23 @@ static void a_message_that_expires_replaces_the_waiting_one_of_its_subject(void 
 	assert_int_equal(queued_bytes(), 0);
 }
 
+static void expiring_the_unlabelled_messages_spares_started_and_lasting_ones(void **state)
+{
+	unsigned started, dropped, lasting;
+
+	(void)state;
+	rig_start(slow);
+	rig.expires = true;
+	started = offer(1, 100000);
+	dropped = offer(1, 100000);
+	rig.expires = false;
+	lasting = offer(1, 100000);
+	flow_sender_expire_unlabelled(rig.sender, 1);
+	run_until_delivered(lasting);
+	assert_int_equal(rig.message[started].deliveries, 1);
+	assert_int_equal(rig.message[dropped].deliveries, 0);
+}
+
 static void each_of_many_subjects_is_found_until_its_message_is_dropped(void **state)
 {
 	enum { SUBJECTS = 20000 };
@@ -699,6 +716,7 @@ int main(void)
 		FLOW_TEST(a_trusted_receiver_has_a_limit_of_its_own),
 		FLOW_TEST(messages_that_expire_leave_the_queue_of_a_slow_peer_that_replies),
 		FLOW_TEST(a_message_that_expires_replaces_the_waiting_one_of_its_subject),
+		FLOW_TEST(expiring_the_unlabelled_messages_spares_started_and_lasting_ones),
 		FLOW_TEST(the_chains_of_labels_stay_short),
 		FLOW_TEST(each_of_many_subjects_is_found_until_its_message_is_dropped),
 		FLOW_TEST(random_faults_damage_no_message_and_leave_the_link_usable),
