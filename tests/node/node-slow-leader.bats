@@ -78,6 +78,12 @@ count_replies() {
 	assert_equal "$(last_status n2 .leader) $(elections)" '"n3" 1'
 }
 
+@test "followers that were too slow in one survey take part in the next" {
+	printf '{"at":"4.5s","type":"link","link":"%s>n*","rate":"200kbit","for":"4.5s"}\n' n2 n3 >faults
+	overload 5000 16000 n1 | simulate 16000 "${SLOW_UPLINK[@]}" --plan faults
+	assert grep -q "'n1' is transferring leadership: its links cannot carry the load" log
+}
+
 @test "a slow leader gives way although the third voter is down" {
 	echo '{"at":"4.5s","type":"crash","node":"n3"}' >faults
 	overload 5000 13000 n2 | simulate 13000 "${SLOW_UPLINK[@]}" --plan faults

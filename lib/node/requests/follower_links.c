@@ -27,12 +27,19 @@ struct promise {
 	uint64_t congested_ns;
 };
 
+/* The latest surveys in a row in which all links of this node were far too slow. */
+struct failures {
+	unsigned count;
+	uint64_t last_ns, bytes;        /* of the last one: its end, and what the best link has delivered */
+};
+
 struct follower_links {
 	uint64_t epoch;
 	enum purpose purpose;           /* of the last probe in that epoch */
 	char leader[WIRE_NAME_BYTES_MAX + 1];   /* at its start */
 	uint64_t survey;                /* the number of the latest in that epoch */
 	uint64_t next_probe_ns, pause_ns;       /* a survey does not wait for that */
+	struct failures failures;
 
 	uint64_t gave_way_ns;           /* that of the view, when this class last saw it */
 	bool is_doubted;                /* this node has given way, or has failed in a survey */
@@ -54,6 +61,7 @@ static void follow_epoch(struct requests *r)
 		f->promise = (struct promise){ .epoch = f->epoch, .rate = result->rate, .congested_ns = r->env->now_ns };
 	f->purpose = FOR_NOTHING;
 	f->survey = f->next_probe_ns = f->pause_ns = 0;
+	f->failures = (struct failures){};
 }
 
 uint64_t follower_links_promised_rate(const struct requests *r)
@@ -116,13 +124,26 @@ static bool may_succeed(struct requests *r)
 	       readiness_is_fit(r) && !storage_is_stuck(r->storage);
 }
 
-/* On an uplink that is far too slow, each probe delays the acknowledgments, and so slows down the leader that needs them. */
-static bool is_hopeless(const struct requests *r, uint64_t rate)
+static bool is_far_below(const struct requests *r, uint64_t bytes, uint64_t rate)
+{
+	return HOPELESS_FACTOR * bytes < link_bytes_in(rate, backlog_period_ns(r));
+}
+
+static void note_survey_result(struct requests *r)
 {
 	const struct probe_result *result = link_probe_result(r);
+	struct failures *f = &r->follower_links->failures;
 
-	return result->finished_ns && r->env->now_ns - result->finished_ns < ABSTAIN_PERIODS * backlog_period_ns(r) &&
-	       HOPELESS_FACTOR * result->most_bytes < link_bytes_in(earlier(rate, result->rate), backlog_period_ns(r));
+	if (r->follower_links->purpose == FOR_SURVEY && result->finished_ns)
+		*f = (struct failures){ is_far_below(r, result->most_bytes, result->rate) ? f->count + 1 : 0, result->finished_ns, result->most_bytes };
+}
+
+/* On an uplink that is far too slow, each probe delays the acknowledgments that the leader needs.  One failure may be a brief outage. */
+static bool is_hopeless(const struct requests *r, uint64_t rate)
+{
+	const struct failures *f = &r->follower_links->failures;
+
+	return f->count >= 2 && r->env->now_ns - f->last_ns < ABSTAIN_PERIODS * backlog_period_ns(r) && is_far_below(r, f->bytes, rate);
 }
 
 static void join_survey(struct requests *r, uint64_t survey, uint64_t rate)
@@ -132,6 +153,7 @@ static void join_survey(struct requests *r, uint64_t survey, uint64_t rate)
 	follow_epoch(r);
 	if (survey <= f->survey)
 		return;
+	note_survey_result(r);
 	f->survey = survey;
 	f->purpose = FOR_NOTHING;
 	f->next_probe_ns = later(f->next_probe_ns, r->env->now_ns + 2 * backlog_period_ns(r));

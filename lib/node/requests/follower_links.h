@@ -2,7 +2,7 @@
  * follower_links: decides when a follower probes its links, and sends and reads the field `links`.  slow_leader.h has the terms.
  *
  * A follower probes for three reasons:
- * - Its leader runs a survey.  It takes no part if it is unfit to lead, has only just given way, or has just found
+ * - Its leader runs a survey.  It takes no part if it is unfit to lead, has only just given way, or has twice found
  *   all its links far too slow.
  * - Its link to the leader is overloaded.  The result can be a complaint.
  * - It has a higher priority than its leader, but has once given way or failed in a survey.  It is not ready to lead (readiness.h)

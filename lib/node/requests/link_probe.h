@@ -10,7 +10,7 @@
  * - The padding in flight is what that rate delivers in a round trip and the shortest election timeout, or 30 ms to the leader.
  * - The link to a congested leader gets less padding, and counts as fast only if no quorum is possible without it.
  * - A probe ends within a period and an election timeout.  It does not wait for the link to the leader if a quorum is fast.
- * - No padding starts to leave after the end of its probe.
+ * - The end of a probe drops the padding that has not started to leave.
  */
 #ifndef NODE_REQUESTS_LINK_PROBE_H
 #define NODE_REQUESTS_LINK_PROBE_H
