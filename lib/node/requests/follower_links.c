@@ -11,7 +11,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ABSTAIN_PERIODS = 9, KEPT_PERIODS = 4, LOAD_PERIODS = 2, HOPELESS_FACTOR = 4 };
+enum {
+	ABSTAIN_PERIODS = 9, KEPT_PERIODS = 4, LOAD_PERIODS = 2,
+	HOPELESS_FACTOR = 4,
+	HOPELESS_PERIODS = 3,           /* less than the leader's longest pause, so that a recovered node misses no rare survey */
+};
 
 enum purpose : uint8_t { FOR_NOTHING, FOR_SURVEY, FOR_COMPLAINT, FOR_RETURN };
 
@@ -83,10 +87,32 @@ static void review_promise(struct requests *r)
 
 /* --- Probes --- */
 
+static bool is_far_below(const struct requests *r, uint64_t bytes, uint64_t rate)
+{
+	return HOPELESS_FACTOR * bytes < link_bytes_in(rate, backlog_period_ns(r));
+}
+
+/* Call it before the result is replaced. */
+static void retire_result(struct requests *r)
+{
+	const struct probe_result *result = link_probe_result(r);
+	struct follower_links *f = r->follower_links;
+
+	if (f->purpose == FOR_SURVEY && result->finished_ns) {
+		bool continues = result->finished_ns - f->failures.last_ns < 2 * (uint64_t)ABSTAIN_PERIODS * backlog_period_ns(r);
+
+		f->failures = (struct failures){ continues ? f->failures.count + 1 : 1, result->finished_ns, result->most_bytes };
+		if (!is_far_below(r, result->most_bytes, result->rate))
+			f->failures.count = 0;
+	}
+	f->purpose = FOR_NOTHING;
+}
+
 static void probe(struct requests *r, enum purpose purpose, uint64_t rate)
 {
 	struct follower_links *f = r->follower_links;
 
+	retire_result(r);
 	f->purpose = purpose;
 	snprintf(f->leader, sizeof(f->leader), "%s", r->view->leader);
 	link_probe_start(r, rate);
@@ -124,26 +150,12 @@ static bool may_succeed(struct requests *r)
 	       readiness_is_fit(r) && !storage_is_stuck(r->storage);
 }
 
-static bool is_far_below(const struct requests *r, uint64_t bytes, uint64_t rate)
-{
-	return HOPELESS_FACTOR * bytes < link_bytes_in(rate, backlog_period_ns(r));
-}
-
-static void note_survey_result(struct requests *r)
-{
-	const struct probe_result *result = link_probe_result(r);
-	struct failures *f = &r->follower_links->failures;
-
-	if (r->follower_links->purpose == FOR_SURVEY && result->finished_ns)
-		*f = (struct failures){ is_far_below(r, result->most_bytes, result->rate) ? f->count + 1 : 0, result->finished_ns, result->most_bytes };
-}
-
 /* On an uplink that is far too slow, each probe delays the acknowledgments that the leader needs.  One failure may be a brief outage. */
 static bool is_hopeless(const struct requests *r, uint64_t rate)
 {
 	const struct failures *f = &r->follower_links->failures;
 
-	return f->count >= 2 && r->env->now_ns - f->last_ns < ABSTAIN_PERIODS * backlog_period_ns(r) && is_far_below(r, f->bytes, rate);
+	return f->count >= 2 && r->env->now_ns - f->last_ns < HOPELESS_PERIODS * backlog_period_ns(r) && is_far_below(r, f->bytes, rate);
 }
 
 static void join_survey(struct requests *r, uint64_t survey, uint64_t rate)
@@ -153,9 +165,8 @@ static void join_survey(struct requests *r, uint64_t survey, uint64_t rate)
 	follow_epoch(r);
 	if (survey <= f->survey)
 		return;
-	note_survey_result(r);
+	retire_result(r);
 	f->survey = survey;
-	f->purpose = FOR_NOTHING;
 	f->next_probe_ns = later(f->next_probe_ns, r->env->now_ns + 2 * backlog_period_ns(r));
 	if (may_succeed(r) && !is_hopeless(r, rate))
 		probe(r, FOR_SURVEY, rate);
