@@ -229,6 +229,19 @@ count_replies() {
 	assert [ "$(count_replies '"write_ok","in_reply_to":1[345].00')" -gt 0 ]
 }
 
+@test "a transfer to a follower that needs a snapshot waits for that snapshot" {
+	echo '{"at":"4.5s","type":"crash","node":"n3","for":"7.5s"}' >faults
+	{
+		writes 5000 100 6 n1 100000
+		request 7001 n1 '"type":"snapshot"'
+		writes 8000 100 150 n1 5000
+		request 9001 n1 '"type":"snapshot"'
+		request 13001 n1 '"type":"transfer","to":"n3"'
+	} | in_order | simulate 30000 --delay 1ms --link 'n1>n3:rate=1mbit' --plan faults
+	assert_equal "$(reply 13001)" transfer_ok
+	assert [ "$(last_status n3 .counters.snapshots_installed)" -ge 1 ]
+}
+
 @test "a transfer to a follower that needs minutes to catch up fails soon" {
 	{
 		writes 5000 100 10 n1 500000

@@ -68,6 +68,8 @@ struct consensus_hooks {
 	uint64_t (*visible_index)(struct node *, uint64_t index);
 	/* Query: see space_log_fits. */
 	bool (*log_fits)(struct node *, size_t bytes);
+	/* Query: see apply_state_bytes. */
+	uint64_t (*state_bytes)(struct node *);
 	/* Query: see apply_member_is_outvoted. */
 	bool (*is_outvoted)(struct node *, const char *name);
 };

@@ -69,7 +69,7 @@ static bool throttle(struct consensus *c, struct target_progress p)
 	d->committed_ns = 0;
 	c->view.throttling = !arrives_by(c, p, now_ns + timeout_ns / THROTTLE_DIVISOR);
 	p.rate -= share;
-	return p.idle_ns < timeout_ns && p.bytes < WIRE_NUMBER_MAX &&
+	return p.idle_ns < timeout_ns &&
 	       (now_ns - d->throttled_ns < SECOND_NS || arrives_by(c, p, d->throttled_ns + THROTTLE_TIMEOUTS * timeout_ns));
 }
 
@@ -129,6 +129,9 @@ static enum target_state observe_target(struct consensus *c)
 	d->position = standing.match[i] + standing.complete[i];
 	if (!d->committed_ns && c->view.commit >= d->last)
 		d->committed_ns = c->env->now_ns;
+	/* A client that names the target accepts the wait for a snapshot too. */
+	if (standing.backlog[i] == UINT64_MAX && may_throttle(d))
+		standing.backlog[i] = c->hooks->state_bytes(c->env->node);
 	progress = measure_target(c, standing.members.member[i].name, standing.backlog[i]);
 	return catches_up(c, progress) ? TARGET_CATCHES_UP : TARGET_IS_LOST;
 }
