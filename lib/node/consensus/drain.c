@@ -50,6 +50,19 @@ static struct target_progress measure_target(struct consensus *c, const char *na
 	};
 }
 
+/* The snapshot's size is only an estimate.  The lower bound keeps the writes throttled, and not held, until it is installed. */
+static uint64_t snapshot_backlog(struct consensus *c, const char *name)
+{
+	struct flow_load load = outbox_link_load(c->outbox, name, LANE_ENTRIES);
+	uint64_t bytes = c->hooks->state_bytes(c->env->node);
+	struct drain *d = &c->drain;
+
+	if (!d->delivered_before_snapshot)
+		d->delivered_before_snapshot = load.delivered;
+	bytes -= earlier(bytes, load.delivered - d->delivered_before_snapshot);
+	return later(bytes, d->longest + link_bytes_in(load.rate, c->env->options->request_timeout_ns));
+}
+
 static bool arrives_by(const struct consensus *c, struct target_progress p, uint64_t end_ns)
 {
 	return c->env->now_ns < end_ns && p.bytes <= link_bytes_in(p.rate, end_ns - c->env->now_ns);
@@ -131,7 +144,7 @@ static enum target_state observe_target(struct consensus *c)
 		d->committed_ns = c->env->now_ns;
 	/* A client that names the target accepts the wait for a snapshot too. */
 	if (standing.backlog[i] == UINT64_MAX && may_throttle(d))
-		standing.backlog[i] = c->hooks->state_bytes(c->env->node);
+		standing.backlog[i] = snapshot_backlog(c, standing.members.member[i].name);
 	progress = measure_target(c, standing.members.member[i].name, standing.backlog[i]);
 	return catches_up(c, progress) ? TARGET_CATCHES_UP : TARGET_IS_LOST;
 }

@@ -29,6 +29,7 @@ struct drain {
 	uint64_t committed_ns;          /* when that index was committed, or 0 */
 	uint64_t behind_ns;             /* when the target last lacked that index */
 	uint64_t longest;               /* of the messages that were seen in transit to the target */
+	uint64_t delivered_before_snapshot;     /* the total of the target's link when it was first seen to need one, or 0 */
 	uint64_t position, moved_ns;    /* a sum of indexes that grows with the target's progress, and when it last did */
 };
 
