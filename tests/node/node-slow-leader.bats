@@ -84,6 +84,13 @@ count_replies() {
 	assert grep -q "'n1' is transferring leadership: its links cannot carry the load" log
 }
 
+@test "a leader with a slow downlink gives way although the load comes in bursts" {
+	for at in 5000 10000; do
+		writes $at 100 25 n2 15000
+	done | simulate 15000 --delay 10ms --link 'n*>n1:rate=1mbit'
+	assert_equal "$(last_status n2 .leader) $(elections)" '"n2" 1'
+}
+
 @test "a slow leader gives way although the third voter is down" {
 	echo '{"at":"4.5s","type":"crash","node":"n3"}' >faults
 	overload 5000 13000 n2 | simulate 13000 "${SLOW_UPLINK[@]}" --plan faults
@@ -232,12 +239,12 @@ count_replies() {
 @test "a transfer to a follower that needs a snapshot waits for that snapshot" {
 	echo '{"at":"4.5s","type":"crash","node":"n3","for":"7.5s"}' >faults
 	{
-		writes 5000 100 6 n1 100000
+		writes 5000 50 30 n1 100000
 		request 7001 n1 '"type":"snapshot"'
 		writes 8000 100 150 n1 5000
 		request 9001 n1 '"type":"snapshot"'
 		request 13001 n1 '"type":"transfer","to":"n3"'
-	} | in_order | simulate 30000 --delay 1ms --link 'n1>n3:rate=1mbit' --plan faults
+	} | in_order | simulate 55000 --delay 1ms --link 'n1>n3:rate=1mbit' --plan faults
 	assert_equal "$(reply 13001)" transfer_ok
 	assert [ "$(last_status n3 .counters.snapshots_installed)" -ge 1 ]
 }

@@ -137,6 +137,12 @@ static void load_lightly(struct requests *r, const char *peer, struct probed_lin
 	p->shortfall = expected - earlier(expected, delivered(r, peer));
 }
 
+static void note_fast(struct link_probe *p, uint32_t i)
+{
+	p->fast |= UINT64_C(1) << i;
+	members_add(&p->result.fast, wire_text_of(p->members.member[i].name));
+}
+
 /* Returns false once the link has proved fast or slow. */
 static bool advance(struct requests *r, uint32_t i)
 {
@@ -165,8 +171,7 @@ static bool advance(struct requests *r, uint32_t i)
 		return false;
 	goal = link->goal + (p->leader & bit ? 0 : p->shortfall / (later((uint64_t)__builtin_popcountll(p->voters), 3) - 2));
 	if (position >= goal) {
-		p->fast |= bit;
-		members_add(&p->result.fast, wire_text_of(peer));
+		note_fast(p, i);
 		if (!(p->leader & bit))
 			p->result.round_trip_ns = later(p->result.round_trip_ns, link->round_trip_ns);
 		return false;
@@ -175,6 +180,22 @@ static bool advance(struct requests *r, uint32_t i)
 	paced_ns = earlier((period_ns - (link->end_ns - now_ns)) / 3 * 4, period_ns);
 	fill_link(r, peer, link, goal - link_bytes_in(p->result.rate, period_ns - paced_ns));
 	return true;
+}
+
+/* A quorum is fast, so the probe does not wait for this link.  If it has kept pace, it must not appear slow to the leader. */
+static void stop_link_to_leader(struct requests *r)
+{
+	struct link_probe *p = r->link_probe;
+
+	for (uint32_t i = 0; i < p->members.count; i++) {
+		const struct probed_link *link = &p->link[i];
+		const char *peer = p->members.member[i].name;
+
+		if ((p->running & p->leader) >> i & 1 && link->end_ns &&
+		    delivered(r, peer) + link_bytes_in(p->result.rate, backlog_period_ns(r) / 8) >= link->goal)
+			note_fast(p, i);
+	}
+	p->running &= ~p->leader;
 }
 
 static void finish_probe(struct requests *r)
@@ -216,7 +237,7 @@ static void turn(struct requests *r)
 			p->running &= ~(UINT64_C(1) << i);
 	p->result.reaches_quorum = consensus_can_commit(r->consensus, p->fast, p->voters);
 	if (p->result.reaches_quorum)
-		p->running &= ~p->leader;
+		stop_link_to_leader(r);
 	if (!p->running)
 		finish_probe(r);
 }

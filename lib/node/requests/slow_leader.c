@@ -127,9 +127,8 @@ void slow_leader_receive_result(struct requests *r, struct wire_text sender, con
 		receive_complaint(r, sender, result);
 		return;
 	}
-	/* The complainant's own uplink may have been the cause, and have recovered. */
-	if (wire_text_is(sender, s->complaint.follower) && !s->complaint.is_about_replies && v->end_ns)
-		s->complaint.received_ns = result->is_overloaded ? r->env->now_ns : 0;
+	if (result->is_overloaded && wire_text_is(sender, s->complaint.follower) && !s->complaint.is_about_replies && v->end_ns)
+		s->complaint.received_ns = r->env->now_ns;
 	for (uint32_t i = 0; i < v->members.count && v->end_ns && result->survey == v->number && result->rate == v->rate; i++) {
 		if (!wire_text_is(sender, v->members.member[i].name))
 			continue;

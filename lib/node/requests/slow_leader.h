@@ -49,7 +49,7 @@ struct reported_result {
 	uint64_t survey;                /* 0: it is a complaint */
 	uint64_t rate, round_trip_ms;
 	const struct wire_value *fast;
-	bool is_overloaded;             /* the follower's link to the leader, or else its earlier complaint is withdrawn */
+	bool is_overloaded;             /* the follower's link to the leader, so that its earlier complaint still holds */
 };
 
 void slow_leader_receive_result(struct requests *, struct wire_text sender, const struct reported_result *);
