@@ -169,8 +169,8 @@ const char *consensus_nominee(const struct consensus *, const struct standing *)
 /* True if this node or a peer has recently given way: see successor.h. */
 bool consensus_is_slow(const struct consensus *, const char *name);
 void consensus_note_slow(struct consensus *, struct wire_text peer, bool is_slow);
-/* True if the other voters could elect a leader without this node. */
-bool consensus_is_replaceable(const struct consensus *);
+/* True if the other voters could elect a leader without this node, and without the excluded ones, which may be nullptr. */
+bool consensus_is_replaceable(const struct consensus *, const struct members *excluded);
 /* At a leader: true if the member at this position is another voter, and has replied within an election timeout. */
 bool consensus_voter_replies(const struct consensus *, const struct standing *, uint32_t position);
 

@@ -77,17 +77,19 @@ bool consensus_voter_replies(const struct consensus *c, const struct standing *s
 	       c->env->now_ns - heard_ns <= c->env->options->election_max_ns && !members_find(&c->reported_down, m->name);
 }
 
-bool consensus_is_replaceable(const struct consensus *c)
+bool consensus_is_replaceable(const struct consensus *c, const struct members *excluded)
 {
-	uint64_t voters = 0, self = 0;
+	uint64_t voters = 0, absent = 0;
 	struct members members;
 
 	consensus_members(c, &members);
 	for (size_t i = 0; i < members.count; i++) {
+		const char *name = members.member[i].name;
+
 		voters |= (uint64_t)members.member[i].voter << i;
-		self |= (uint64_t)env_is_self(c->env, members.member[i].name) << i;
+		absent |= (uint64_t)(env_is_self(c->env, name) || (excluded && members_find(excluded, name))) << i;
 	}
-	return consensus_is_quorum(c, voters & ~self, voters);
+	return consensus_is_quorum(c, voters & ~absent, voters);
 }
 
 static const struct outcome *step(struct consensus *c, const char *name)

@@ -246,6 +246,8 @@ static void put_result(struct requests *r, struct buf *b)
 	wire_put_unless_zero(b, "round_trip_ms", result->round_trip_ns / 1'000'000);
 	if (is_still_overloaded(r, result))
 		buf_puts(b, ",\"overloaded\":true");
+	if (storage_flush_time_ns(r->storage) > r->env->options->election_min_ns)
+		buf_puts(b, ",\"slow_disk\":true");
 	buf_puts(b, ",\"fast\":");
 	members_put_set(b, &result->fast, UINT64_MAX);
 }
@@ -284,7 +286,7 @@ void requests_put_links(struct requests *r, const char *dest, struct buf *messag
 [[gnu::noinline]]
 static void read_links(struct requests *r, const struct wire_line *line, const struct wire_value *links)
 {
-	enum { SLOW, FLOOD, QUIET, SURVEY, RATE, FAST, ROUND_TRIP, OVERLOADED, FIELDS };
+	enum { SLOW, FLOOD, QUIET, SURVEY, RATE, FAST, ROUND_TRIP, OVERLOADED, SLOW_DISK, FIELDS };
 	struct wire_value field[FIELDS] = {};
 	struct reported_result result = { .fast = &field[FAST] };
 	uint64_t flood_len;
@@ -292,7 +294,8 @@ static void read_links(struct requests *r, const struct wire_line *line, const s
 	if (line->in_reply_to.kind || !consensus_is_same_cluster(r->consensus, line))
 		return;
 	if (links->kind == WIRE_OTHER && *links->json.p == '{')
-		wire_body(WIRE_NAMES("slow", "flood", "quiet", "survey", "rate", "fast", "round_trip_ms", "overloaded"), links->json, field);
+		wire_body(WIRE_NAMES("slow", "flood", "quiet", "survey", "rate", "fast", "round_trip_ms", "overloaded", "slow_disk"),
+			  links->json, field);
 	consensus_note_slow(r->consensus, line->src, wire_true(&field[SLOW]));
 	if (wire_u64(&field[FLOOD], &flood_len) && wire_text_is(line->src, r->view->leader))
 		flood_receive(r, flood_len);
@@ -309,6 +312,7 @@ static void read_links(struct requests *r, const struct wire_line *line, const s
 	if (!wire_u64(&field[ROUND_TRIP], &result.round_trip_ms))
 		result.round_trip_ms = 0;
 	result.is_overloaded = wire_true(&field[OVERLOADED]);
+	result.has_slow_disk = wire_true(&field[SLOW_DISK]);
 	if (field[FAST].kind && r->view->leads)
 		slow_leader_receive_result(r, line->src, &result);
 	else if (!field[FAST].kind && wire_text_is(line->src, r->view->leader) && consensus_can_forward(r->consensus))

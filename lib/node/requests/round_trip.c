@@ -72,7 +72,7 @@ static bool delay_is_explained(struct requests *r)
 
 static bool should_stay(struct requests *r)
 {
-	return delay_is_explained(r) || !consensus_is_replaceable(r->consensus) || (r->view->draining && slow_leader_has_slow_nominee(r));
+	return delay_is_explained(r) || !consensus_is_replaceable(r->consensus, nullptr) || (r->view->draining && slow_leader_has_slow_nominee(r));
 }
 
 static void turn(struct requests *r)

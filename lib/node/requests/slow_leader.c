@@ -45,6 +45,7 @@ struct slow_leader {
 	unsigned turn;                  /* of the next one that asks half of the followers */
 	uint64_t next_survey_ns, pause_ns;
 	struct complaint complaint;     /* the latest */
+	struct members slow_disks;      /* the followers that have reported one during the present overload */
 	char failed[WIRE_NAME_BYTES_MAX + 1];   /* the target of the last transfer, which has failed if this node still leads */
 	double input_share;             /* a moving average of the heartbeats at which this node had unread input */
 };
@@ -123,6 +124,8 @@ void slow_leader_receive_result(struct requests *r, struct wire_text sender, con
 	struct slow_leader *s = r->slow_leader;
 	struct survey *v = &s->survey;
 
+	if (result->has_slow_disk)
+		members_add(&s->slow_disks, sender);
 	if (!result->survey) {
 		receive_complaint(r, sender, result);
 		return;
@@ -234,6 +237,8 @@ static void start_survey(struct requests *r, uint64_t rate)
 		v->required = v->asked;
 	if (r->slow_leader->fruitless)
 		v->asked = asked_in_repetition(r->slow_leader);
+	else
+		r->slow_leader->slow_disks.count = 0;
 	v->awaited = v->asked;
 	if (v->is_for_own_links)
 		credit_complaint(r);
@@ -276,7 +281,7 @@ static bool serves_better(const struct requests *r, uint32_t position)
 }
 
 struct merit {
-	uint64_t criterion[7];          /* the most important first; more is better */
+	uint64_t criterion[8];          /* the most important first; more is better */
 };
 
 /* A successor that forwards much of the load saves that hop. */
@@ -288,6 +293,7 @@ static struct merit merit_of(const struct requests *r, const struct standing *st
 
 	return (struct merit){ {
 		strcmp(name, s->failed) != 0,
+		!members_find(&s->slow_disks, name),
 		(uint64_t)__builtin_popcountll(s->survey.fast[position] & ~s->survey.self),
 		!consensus_is_slow(r->consensus, name),
 		preference_priority_of(r, name),
@@ -383,13 +389,16 @@ bool slow_leader_has_slow_nominee(const struct requests *r)
 	return consensus_is_slow(r->consensus, name);
 }
 
-/* A priority is not worth failing writes, and a requested transfer waits for one large write. */
+/*
+ * A priority is not worth failing writes, and a requested transfer waits for one large write.  A node that resigns has the
+ * longest log, so the others must be able to elect a leader without it, and without any vote that a slow disk delays.
+ */
 static bool must_abandon_backlog(const struct requests *r)
 {
 	if (!r->view->draining || requests_transfers_for_priority(r))
 		return false;
 	return (consensus_is_slow(r->consensus, r->env->id) ? backlog_outlasts_timeout(r) : backlog_is_excessive(r)) &&
-	       consensus_is_replaceable(r->consensus) && !slow_leader_has_slow_nominee(r);
+	       consensus_is_replaceable(r->consensus, &r->slow_leader->slow_disks) && !slow_leader_has_slow_nominee(r);
 }
 
 /* --- The class --- */

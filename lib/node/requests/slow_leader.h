@@ -15,7 +15,7 @@
  *
  *     {"survey":3,"rate":166000}                      from the leader; the rate is in bytes per second
  *     {"survey":3,"rate":166000,"fast":["n1"],        the result, from a follower; a complaint has no survey
- *      "round_trip_ms":2,"overloaded":true}
+ *      "round_trip_ms":2,"overloaded":true,"slow_disk":true}
  *     {"survey":3,"quiet":true}                       from a leader that surveys others, or drains its backlog; the probes stop
  *     {"flood":1590}                                  from a leader that refuses many forwarded writes of this length (flood.h)
  *     {"slow":true}                                   from a slow node, beside any of the others
@@ -50,6 +50,7 @@ struct reported_result {
 	uint64_t rate, round_trip_ms;
 	const struct wire_value *fast;
 	bool is_overloaded;             /* the follower's link to the leader, so that its earlier complaint still holds */
+	bool has_slow_disk;             /* a flush takes the follower longer than the shortest election timeout */
 };
 
 void slow_leader_receive_result(struct requests *, struct wire_text sender, const struct reported_result *);
