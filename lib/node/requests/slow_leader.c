@@ -395,10 +395,14 @@ bool slow_leader_has_slow_nominee(const struct requests *r)
  */
 static bool must_abandon_backlog(const struct requests *r)
 {
+	bool gives_way;
+
 	if (!r->view->draining || requests_transfers_for_priority(r))
 		return false;
-	return (consensus_is_slow(r->consensus, r->env->id) ? backlog_outlasts_timeout(r) : backlog_is_excessive(r)) &&
-	       consensus_is_replaceable(r->consensus, &r->slow_leader->slow_disks) && !slow_leader_has_slow_nominee(r);
+	gives_way = consensus_is_slow(r->consensus, r->env->id);
+	return (gives_way ? backlog_outlasts_timeout(r) : backlog_is_excessive(r)) &&
+	       consensus_is_replaceable(r->consensus, gives_way ? &r->slow_leader->slow_disks : nullptr) &&
+	       !slow_leader_has_slow_nominee(r);
 }
 
 /* --- The class --- */
